@@ -7,8 +7,8 @@ namespace Coordination.Workers.Tests;
 
 public sealed class When_the_database_restarts
 {
-    [Fact]
-    public async Task Whoever_waits_for_a_run_or_a_ballot_goes_on_waiting()
+    [Fact(Timeout = 30_000)]
+    public async Task Whoever_waits_for_a_run_or_a_ballot_goes_on_until_a_failure_that_does_not_pass()
     {
         var envelopes = new EnvelopeFactory(
             new Sender
@@ -22,10 +22,10 @@ public sealed class When_the_database_restarts
         var ct = TestContext.Current.CancellationToken;
 
         await Should.ThrowAsync<AskedAgainException>(
-            new RunClient(new Restarting(), envelopes, TimeProvider.System).WaitAsync(Guid.Empty, TimeSpan.FromMinutes(1), ct)
+            new RunClient(new Restarting(), envelopes, TimeProvider.System).WaitAsync(Guid.Empty, TimeSpan.FromDays(1), ct)
         );
         await Should.ThrowAsync<AskedAgainException>(
-            new BallotClient(new Restarting(), envelopes, TimeProvider.System).WaitAsync(Guid.Empty, TimeSpan.FromMinutes(1), ct)
+            new BallotClient(new Restarting(), envelopes, TimeProvider.System).WaitAsync(Guid.Empty, TimeSpan.FromDays(1), ct)
         );
     }
 

@@ -1,3 +1,5 @@
+using Coordination.Persistence;
+
 namespace Coordination.Workers;
 
 /// <summary>
@@ -41,7 +43,7 @@ internal sealed class RunEnds
         }
     }
 
-    /// <summary>The run, once it is over; null when it is not after <paramref name="atMost"/>.</summary>
+    /// <summary>The run, once it is over; null when it is not after <paramref name="atMost"/>, or when the database refuses the question.</summary>
     /// <exception cref="TimeoutException">It will never begin.</exception>
     public async Task<RunInfo?> WaitAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken)
     {
@@ -124,9 +126,13 @@ internal sealed class RunEnds
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                // Whoever waits looks for itself from time to time, and says what is wrong.
                 pause = WhileAway;
                 await Task.Delay(pause, time);
+                // Waiting mends no wrong password and no missing table: whoever waits looks for itself, and says what is wrong.
+                foreach (var run in Outage.Is(error) ? [] : runs)
+                {
+                    Take(run)?.TrySetResult(null);
+                }
             }
 
             var rest = pause - time.GetElapsedTime(asked);
