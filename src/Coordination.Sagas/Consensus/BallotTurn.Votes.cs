@@ -109,8 +109,7 @@ internal sealed partial class BallotTurn
             return $"The broker's user is not one of '{vote.Voter}'.";
         if (!policy.Signed)
             return null;
-        using var key = seat.PublicKey is { } pem ? PolicyCheck.PublicKeyOf(pem) : null;
-        return key is not null && VoteSignature.IsSigned(vote, key)
+        return seat.PublicKey is { } pem && VoterKey.Of(pem) is { } key && key.HasSigned(vote)
             ? null
             : $"The vote does not carry the signature of '{vote.Voter}', which tier {policy.Tier} asks for.";
     }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Consensus;
@@ -7,8 +6,6 @@ namespace Coordination.Sagas.Consensus;
 /// <summary>Finds what is wrong with policies and voters before the first ballot does.</summary>
 internal static class PolicyCheck
 {
-    private const string P256 = "1.2.840.10045.3.1.7";
-
     public static IReadOnlyList<string> Faults(ConsensusOptions options)
     {
         var faults = new List<string>();
@@ -49,31 +46,9 @@ internal static class PolicyCheck
         text.Length is >= 1 and <= 64 && text.All(c => c is >= 'a' and <= 'z' or >= '0' and <= '9' or '-');
 
     // A private key would be shown with the ballot's record.
-    private static bool IsPublicKey(string pem)
-    {
-        using var key = pem.Contains("PRIVATE", StringComparison.Ordinal) ? null : PublicKeyOf(pem);
-        return key is not null;
-    }
+    private static bool IsPublicKey(string pem) => !pem.Contains("PRIVATE", StringComparison.Ordinal) && VoterKey.Of(pem) is not null;
 
     private static string Normal(string pem) => string.Concat(pem.Where(c => !char.IsWhiteSpace(c)));
-
-    /// <summary>The key; null when the text is none.</summary>
-    public static ECDsa? PublicKeyOf(string pem)
-    {
-        var key = ECDsa.Create();
-        try
-        {
-            key.ImportFromPem(pem);
-            if (key.ExportParameters(includePrivateParameters: false).Curve.Oid.Value == P256)
-                return key;
-        }
-        catch (Exception e) when (e is ArgumentException or CryptographicException)
-        {
-            // No key: said by the caller, who knows whose.
-        }
-        key.Dispose();
-        return null;
-    }
 
     private static IEnumerable<string> Of(BallotPolicy policy, Dictionary<string, VoterProfile> voters)
     {

@@ -11,6 +11,7 @@ internal static class Ballots
     public static readonly DateTimeOffset Noon = new(2026, 1, 5, 12, 0, 0, TimeSpan.Zero);
 
     private static readonly ConcurrentDictionary<string, ECDsa> Keys = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, string> PublicKeys = new(StringComparer.Ordinal);
 
     public static ECDsa KeyOf(string voter) => Keys.GetOrAdd(voter, _ => ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
@@ -28,7 +29,7 @@ internal static class Ballots
     public static VoterProfile Signing(this VoterProfile voter) =>
         voter with
         {
-            PublicKey = KeyOf(voter.Name).ExportSubjectPublicKeyInfoPem(),
+            PublicKey = PublicKeys.GetOrAdd(voter.Name, name => KeyOf(name).ExportSubjectPublicKeyInfoPem()),
         };
 
     public static BallotPolicy Policy(QuorumKind kind = QuorumKind.Majority) =>
