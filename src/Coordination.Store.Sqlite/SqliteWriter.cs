@@ -10,12 +10,15 @@ namespace Coordination.Persistence;
 internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider clock) : IDisposable
 {
     private const int CommandLimit = 200;
+    private const int CacheKibibytes = 16 * 1024;
 
     /// <summary>How long SQLite itself waits for another process. Its client asks again until <see cref="SqliteStoreOptions.LockTimeout"/> is over.</summary>
     private const int BusyMilliseconds = 100;
     private readonly SemaphoreSlim turn = new(1, 1);
     private readonly Dictionary<string, SqliteCommand> commands = new(StringComparer.Ordinal);
-    private const string Part = "part";
+    private static readonly Statement BeginPart = new("SAVEPOINT part");
+    private static readonly Statement EndPart = new("RELEASE part");
+    private static readonly Statement UndoPart = new("ROLLBACK TO part");
     private readonly Burst burst = new([], clock);
     private SqliteConnection? connection;
 
@@ -49,7 +52,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         {
             connection ??= Open();
             shared ??= new SharedCommit(connection.BeginTransaction(deferred: false));
-            shared.Transaction.Save(Part);
+            Command(BeginPart, shared.Transaction).ExecuteNonQuery();
             return shared.Transaction;
         }
         catch (Exception error)
@@ -70,7 +73,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         SharedCommit? over;
         try
         {
-            all.Transaction.Release(Part);
+            Command(EndPart, all.Transaction).ExecuteNonQuery();
             over = Volatile.Read(ref waiting) == 0 ? Commit(all) : null;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
@@ -102,8 +105,8 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         {
             if (seen is not null)
             {
-                seen.Transaction.Rollback(Part);
-                seen.Transaction.Release(Part);
+                Command(UndoPart, seen.Transaction).ExecuteNonQuery();
+                Command(EndPart, seen.Transaction).ExecuteNonQuery();
             }
             else if (shared is { } alone)
             {
@@ -210,7 +213,10 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         SqliteChain.AddTo(opened);
         using var pragma = opened.CreateCommand();
         // FULL: an acknowledged commit survives a power cut; WAL alone would not promise that.
-        pragma.CommandText = $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA busy_timeout = {BusyMilliseconds};";
+        // MEMORY: what a savepoint may have to put back is of no use after a crash, and would go to a file page by page.
+        pragma.CommandText =
+            $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA busy_timeout = {BusyMilliseconds}; "
+            + $"PRAGMA temp_store = MEMORY; PRAGMA cache_size = -{CacheKibibytes};";
         pragma.ExecuteNonQuery();
         return opened;
     }
