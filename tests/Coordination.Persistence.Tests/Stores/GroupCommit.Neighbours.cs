@@ -53,7 +53,7 @@ public sealed class Units_of_work_in_bad_company
     [InlineData("SELECT set_config('synchronous_commit', 'off', true)", true)]
     public async Task What_one_sets_for_its_transaction_holds_for_no_other(string setting, bool saysSo)
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var durability = await DurabilityAsync(store);
         var units = Enumerable.Range(0, 12).ToList();
         var commits = new List<Task>();
@@ -81,7 +81,7 @@ public sealed class Units_of_work_in_bad_company
     [Trait("req", "WAL-12")]
     public async Task The_outbox_own_statements_make_no_commit_of_others_less_durable()
     {
-        await using var store = await PostgresStores.StartAsync(null, configure: options => options.CommitLanes = 1);
+        await using var store = await PostgresStores.WithStoppedClockAsync(configure: options => options.CommitLanes = 1);
         var durability = await DurabilityAsync(store);
         var outbox = store.Get<IOutboxStore>();
         var units = Enumerable.Range(0, 400).ToList();

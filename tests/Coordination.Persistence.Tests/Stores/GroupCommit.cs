@@ -18,7 +18,7 @@ public sealed class Units_of_work_that_commit_at_once
         var settings = new NpgsqlConnectionStringBuilder(database);
         await using var counter = new RoundTripCounter(settings.Host!, settings.Port);
         (settings.Host, settings.Port) = ("127.0.0.1", counter.Port);
-        await using var store = await PostgresStores.StartAsync(null, settings.ConnectionString, migrate: false);
+        await using var store = await PostgresStores.WithStoppedClockAsync(settings.ConnectionString);
         var messages = new List<OutgoingMessage>();
         Task Commit() => CommitAsync(store, Enumerable.Range(0, 40), (i, work) => Add(store, work, $"unit {i}", messages));
 
@@ -45,7 +45,7 @@ public sealed class Units_of_work_that_commit_at_once
     [Trait("req", "OBX-02")]
     public async Task A_bad_one_a_duplicate_and_a_failed_guard_leave_the_others_as_they_are()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var key = new InboxKey(Guid.NewGuid(), Guid.NewGuid());
         await using (var earlier = store.Units.Create(key))
         {
@@ -92,7 +92,7 @@ public sealed class Units_of_work_that_commit_at_once
     [Trait("req", "OBX-02")]
     public async Task Copies_of_one_message_among_them_have_one_effect()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var key = new InboxKey(Guid.NewGuid(), Guid.NewGuid());
         var units = new List<IUnitOfWork>();
         var commits = new List<Task>();
@@ -115,7 +115,7 @@ public sealed class Units_of_work_that_commit_at_once
     [Fact]
     public async Task When_the_connection_dies_in_the_commit_each_hears_of_it_and_nothing_goes_to_the_relay()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var commits = new List<Task>();
         store.Units.Together(
             Enumerable.Range(0, 5).ToList(),

@@ -19,7 +19,7 @@ public sealed class Units_of_work_on_one_row
         var settings = new NpgsqlConnectionStringBuilder(database);
         await using var counter = new RoundTripCounter(settings.Host!, settings.Port);
         (settings.Host, settings.Port) = ("127.0.0.1", counter.Port);
-        await using var store = await PostgresStores.StartAsync(null, settings.ConnectionString, migrate: false);
+        await using var store = await PostgresStores.WithStoppedClockAsync(settings.ConnectionString);
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         Task Commit() => Task.WhenAll(Together(store, 20, (_, work) => rows.RaiseAsync(work, id)));

@@ -1,4 +1,6 @@
 using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Persistence.Tests;
 
@@ -23,22 +25,32 @@ internal static class PostgresStores
         TimeSpan? grace,
         string? database = null,
         bool migrate = true,
-        Action<PostgresStoreOptions>? configure = null
+        Action<PostgresStoreOptions>? configure = null,
+        TimeProvider? clock = null
     )
     {
         var isPrepared = database is null && migrate;
         var connection = database ?? (isPrepared ? await CopyAsync() : await NewDatabaseAsync());
         return await StoreFixture.StartAsync(
             services =>
-                services.AddPostgresStore(options =>
-                {
-                    options.ConnectionString = connection;
-                    options.Grace = grace ?? TimeSpan.FromSeconds(20);
-                    configure?.Invoke(options);
-                }),
+                services
+                    .AddSingleton(clock ?? TimeProvider.System)
+                    .AddPostgresStore(options =>
+                    {
+                        options.ConnectionString = connection;
+                        options.Grace = grace ?? TimeSpan.FromSeconds(20);
+                        configure?.Invoke(options);
+                    }),
             migrate && !isPrepared
         );
     }
+
+    /// <summary>
+    /// What is started together stays together and in order. By a real clock a piece that loses its processor for 10 ms counts as blocking, and another thread starts
+    /// those behind it.
+    /// </summary>
+    public static Task<StoreFixture> WithStoppedClockAsync(string? migrated = null, Action<PostgresStoreOptions>? configure = null) =>
+        StartAsync(grace: null, migrated, migrate: migrated is null, configure, new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
 
     private static async Task<string> CopyAsync()
     {
