@@ -9,10 +9,10 @@ namespace Coordination.Edges.Tests;
 /// </summary>
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
-public sealed class Alarms
+public sealed class Alarms(OwnBroker own) : IClassFixture<OwnBroker>
 {
     private const string Answers = "edge-answers";
-    private const int Work = 6_000;
+    private const int Work = 5_000;
     private const int PerSecond = 200;
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(4);
 
@@ -22,28 +22,21 @@ public sealed class Alarms
     public async Task Stop_neither_handling_nor_accepting_and_lose_nothing(string what, string setting, string alarm, string calm)
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ct);
+        var rabbit = own.Server;
+        var broker = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        await using var desk = await Desk.OpenAsync(rabbit.Amqp.ToString(), database);
-        await using var letters = await Letters.OpenAsync(rabbit.Amqp);
+        await using var desk = await Desk.OpenAsync(broker.ToString(), database);
+        await using var letters = await Letters.OpenAsync(broker);
         await letters.DeclareAsync(Answers);
         await letters.BindAsync(Answers);
         using var pace = new Pace(PerSecond);
-        // All of it lies there before the first is handled: on a slow machine the work would be done before it is measured.
-        var laidOut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         // What the agent answers leaves by the outbox, as any answer: the worst case for a bus that consumes and publishes on one connection.
         desk.Answers = Answers;
-        desk.Does(async _ =>
-        {
-            await laidOut.Task;
-            await pace.NextAsync(ct);
-        });
+        desk.Does(_ => pace.NextAsync(ct));
         foreach (var some in Enumerable.Range(0, Work).Chunk(500))
         {
             await Task.WhenAll(some.Select(_ => letters.PutAsync(Guid.CreateVersion7())));
         }
-
-        laidOut.SetResult();
 
         var accepted = new List<Guid>();
         var (ratio, longest, tries) = (0.0, TimeSpan.Zero, 0);
@@ -51,11 +44,11 @@ public sealed class Alarms
         while (ratio < 0.9 && tries < 3)
         {
             tries++;
-            var before = await HandledIn(desk, Window, ct);
+            var before = await HandledIn(desk, pace, Window, ct);
             before.ShouldBeGreaterThan(0);
             await rabbit.Ctl(setting, alarm);
-            await Eventually.Until(async () => await AlarmedAsync(rabbit), Desk.Soon, $"the {what} alarm", ct);
-            var handling = HandledIn(desk, Window, ct);
+            await Eventually.Until(() => rabbit.HasAlarmAsync(ct), Desk.Soon, $"the {what} alarm", ct);
+            var handling = HandledIn(desk, pace, Window, ct);
             longest = await AcceptMeanwhileAsync(desk, accepted, handling, ct);
             var during = await handling;
             await rabbit.Ctl(setting, calm);
@@ -67,7 +60,7 @@ public sealed class Alarms
         }
 
         // What is left needs no pace.
-        desk.Does(_ => Task.CompletedTask);
+        pace.End();
         await Eventually.Until(
             async () => await desk.EffectCountAsync() >= Work + accepted.Count,
             TimeSpan.FromMinutes(2),
@@ -102,10 +95,11 @@ public sealed class Alarms
     public async Task That_last_longer_than_all_tries_park_nothing()
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ct);
+        var rabbit = own.Server;
+        var broker = await rabbit.NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
         await using var desk = await Desk.OpenAsync(
-            rabbit.Amqp.ToString(),
+            broker.ToString(),
             database,
             outbox: options =>
             {
@@ -117,7 +111,7 @@ public sealed class Alarms
         );
         var runs = Enumerable.Range(0, 50).Select(_ => Guid.CreateVersion7()).ToList();
         await rabbit.Ctl("set_vm_memory_high_watermark", "0.00001");
-        await Eventually.Until(async () => await AlarmedAsync(rabbit), Desk.Soon, "the alarm", ct);
+        await Eventually.Until(() => rabbit.HasAlarmAsync(ct), Desk.Soon, "the alarm", ct);
 
         await desk.AcceptAsync(runs.Select(run => desk.Message(run)));
         var clock = Stopwatch.StartNew();
@@ -148,40 +142,34 @@ public sealed class Alarms
         return longest;
     }
 
-    private static async Task<int> HandledIn(Desk desk, TimeSpan window, CancellationToken ct)
+    private static async Task<int> HandledIn(Desk desk, Pace pace, TimeSpan window, CancellationToken ct)
     {
         var begin = await desk.EffectCountAsync();
-        var clock = Stopwatch.StartNew();
-        await Eventually.Until(() => clock.Elapsed >= window, window * 2, "the end of the window", ct);
+        await pace.LetThroughAsync(window, ct);
         return await desk.EffectCountAsync() - begin;
     }
 
-    private static async Task<bool> AlarmedAsync(RabbitServer rabbit) =>
-        !(await rabbit.Ctl("-q", "eval", "rabbit_alarm:get_alarms().")).Trim().Equals("[]", StringComparison.Ordinal);
-
-    /// <summary>An agent's work has a speed of its own, below what the machine could do: only so a rate before and after means something.</summary>
+    /// <summary>
+    /// An agent's work has a speed of its own, below what the machine could do: only so a rate before and after means something. Between the windows it rests, or a
+    /// slow machine would have no work left to measure.
+    /// </summary>
     private sealed class Pace(int perSecond) : IDisposable
     {
-        private readonly PeriodicTimer tick = new(TimeSpan.FromSeconds(1) / perSecond);
-        private readonly SemaphoreSlim turn = new(1);
+        private readonly SemaphoreSlim turns = new(0);
 
-        public async Task NextAsync(CancellationToken ct)
+        public Task NextAsync(CancellationToken ct) => turns.WaitAsync(ct);
+
+        public async Task LetThroughAsync(TimeSpan window, CancellationToken ct)
         {
-            await turn.WaitAsync(ct);
-            try
+            using var tick = new PeriodicTimer(TimeSpan.FromSeconds(1) / perSecond);
+            for (var left = window.TotalSeconds * perSecond; left > 0 && await tick.WaitForNextTickAsync(ct); left--)
             {
-                await tick.WaitForNextTickAsync(ct);
-            }
-            finally
-            {
-                turn.Release();
+                turns.Release();
             }
         }
 
-        public void Dispose()
-        {
-            tick.Dispose();
-            turn.Dispose();
-        }
+        public void End() => turns.Release(int.MaxValue / 2);
+
+        public void Dispose() => turns.Dispose();
     }
 }

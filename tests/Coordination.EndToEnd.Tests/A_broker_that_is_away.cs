@@ -35,7 +35,7 @@ public sealed class A_broker_that_is_away
     {
         var ct = TestContext.Current.CancellationToken;
         await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ct);
-        await using var postgres = await TestServers.StartDedicatedPostgresAsync(ct);
+        var postgres = await TestServers.Postgres(ct);
         using var host = await StartAsync(rabbit.Amqp.ToString(), await postgres.NewDatabaseAsync(ct: ct));
         var units = host.Services.GetRequiredService<IUnitOfWorkFactory>();
         using var enough = new CancellationTokenSource();

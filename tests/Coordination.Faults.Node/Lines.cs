@@ -14,7 +14,8 @@ internal sealed class Lines : IAsyncDisposable
     {
         var address = BrokerAddress.Parse(settings.Broker);
         broker = address.Nodes.Select(node => node.Split(':')).Select(node => new TcpProxy(node[0], int.Parse(node[1]))).ToList();
-        Broker = $"amqp://{address.User}:{address.Password}@{string.Join(',', broker.Select(proxy => $"127.0.0.1:{proxy.Port}"))}/";
+        var nodes = string.Join(',', broker.Select(proxy => $"127.0.0.1:{proxy.Port}"));
+        Broker = $"amqp://{address.User}:{address.Password}@{nodes}/{address.VirtualHost.TrimStart('/')}";
         var direct = new NpgsqlConnectionStringBuilder(settings.Database);
         database = new TcpProxy(direct.Host!, direct.Port);
         Database = new NpgsqlConnectionStringBuilder(settings.Database)

@@ -15,7 +15,7 @@ public sealed class A_fleet_that_goes_on_while_it_is_read
     {
         var ct = TestContext.Current.CancellationToken;
         var logs = Directory.CreateTempSubdirectory("coordination-reader-");
-        await using var world = await World.StartAsync(brokerNodes: 1, ct);
+        await using var world = await World.WithUndisturbedBrokerAsync(ct);
         await using (var fleet = new ProcessFleet(world, SuiteSettings.Short, logs.FullName))
         {
             await fleet.MigrateAsync(ct);

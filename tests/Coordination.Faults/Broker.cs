@@ -26,6 +26,27 @@ public abstract class Broker : IAsyncDisposable
             ? new Single(await TestServers.StartDedicatedRabbitAsync(ct, hostNetwork: true))
             : new Cluster(await RabbitCluster.StartAsync(ct));
 
+    /// <summary>For a suite that leaves the broker alone: a virtual host of the one that all tests share, where its queues can be counted.</summary>
+    public static async Task<Broker> UndisturbedAsync(CancellationToken ct) =>
+        await TestServers.Rabbit(ct) is { TakesCommands: true } shared
+            ? new VirtualHost(shared, await shared.NewVirtualHostAsync(ct))
+            : await StartAsync(nodes: 1, ct);
+
+    private sealed class VirtualHost(RabbitServer server, Uri address) : Broker
+    {
+        public override string Address => address.ToString();
+
+        public override Task<string> RestartAsync(TimeSpan pause, CancellationToken ct) => throw Shared();
+
+        public override Task<string> KillAsync(TimeSpan pause, CancellationToken ct) => throw Shared();
+
+        public override Task<string> Ctl(params string[] arguments) => server.Ctl([.. arguments, "--vhost", address.AbsolutePath[1..]]);
+
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+        private static InvalidOperationException Shared() => new("Other tests use this broker, too.");
+    }
+
     private sealed class Single(RabbitServer server) : Broker
     {
         public override string Address => server.Amqp.ToString();

@@ -4,7 +4,7 @@ using Npgsql;
 namespace Coordination.Faults;
 
 /// <summary>
-/// The servers of one run: a broker and a durable database that are stopped, killed and cut, and the ledger's database on a server of its own, which
+/// The servers of one run: a broker and a durable database that are stopped, killed and cut, and the ledger's database on another server, which
 /// nobody touches.
 /// </summary>
 public sealed class World : IAsyncDisposable
@@ -44,13 +44,14 @@ public sealed class World : IAsyncDisposable
     /// <summary>The ledger's.</summary>
     public NpgsqlDataSource Ledger { get; }
 
-    public static async Task<World> StartAsync(int brokerNodes, CancellationToken ct)
+    public static Task<World> StartAsync(int brokerNodes, CancellationToken ct) => StartAsync(Broker.StartAsync(brokerNodes, ct), ct);
+
+    /// <summary>For a suite that hits the product's processes only.</summary>
+    public static Task<World> WithUndisturbedBrokerAsync(CancellationToken ct) => StartAsync(Broker.UndisturbedAsync(ct), ct);
+
+    private static async Task<World> StartAsync(Task<Broker> broker, CancellationToken ct)
     {
-        var (broker, postgres, outside) = (
-            Broker.StartAsync(brokerNodes, ct),
-            TestServers.StartDedicatedPostgresAsync(ct, durable: true, hostNetwork: true),
-            TestServers.StartDedicatedPostgresAsync(ct, hostNetwork: true)
-        );
+        var (postgres, outside) = (TestServers.StartDedicatedPostgresAsync(ct, durable: true, hostNetwork: true), TestServers.Postgres(ct));
         await Task.WhenAll(broker, postgres, outside);
         var (database, ledger) = (await (await postgres).NewDatabaseAsync(ct: ct), await (await outside).NewDatabaseAsync(ct: ct));
         var world = new World(await broker, await postgres, await outside, database, ledger);
@@ -70,7 +71,6 @@ public sealed class World : IAsyncDisposable
         await Ledger.DisposeAsync();
         await Broker.DisposeAsync();
         await Postgres.DisposeAsync();
-        await ledgerServer.DisposeAsync();
     }
 
     private static async Task ExecuteAsync(NpgsqlDataSource source, string sql, CancellationToken ct)

@@ -22,7 +22,10 @@ public sealed class BallotSuite(BallotSettings settings, Action<string> tell)
             )
         );
         var logs = folder.CreateSubdirectory("logs").FullName;
-        await using var world = await World.StartAsync(brokerNodes: 1, ct);
+        // The node program of an earlier version knows the default virtual host only.
+        await using var world = await (
+            settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.StartAsync(brokerNodes: 1, ct)
+        );
         var upgrade = new Upgrade(settings.Earlier, tell);
         await using var fleet = new BallotFleet(world, settings, logs, upgrade.ProgramOf);
         await fleet.MigrateAsync(ct);

@@ -103,14 +103,18 @@ internal static class EvidenceReader
         };
     }
 
-    public static async Task<IReadOnlyList<QueueDepth>> QueuesAsync(World world) =>
-        [
-            .. (await world.Broker.Ctl("-q", "list_queues", "--no-table-headers", "name", "messages"))
-                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => line.Split('\t', StringSplitOptions.TrimEntries))
-                .Where(line => line.Length == 2)
-                .Select(line => new QueueDepth(line[0], long.Parse(line[1]))),
-        ];
+    public static async Task<IReadOnlyList<QueueDepth>> QueuesAsync(World world)
+    {
+        var printed = await world.Broker.Ctl("-q", "list_queues", "--no-table-headers", "name", "messages");
+        var queues = printed
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split('\t', StringSplitOptions.TrimEntries))
+            .Where(line => line.Length == 2)
+            .Select(line => new QueueDepth(line[0], long.Parse(line[1])))
+            .ToList();
+        // Without any, all of them would be empty.
+        return queues.Count > 0 ? queues : throw new InvalidOperationException($"The broker names no queue: {printed}");
+    }
 
     public static async Task<List<T>> RowsAsync<T>(
         NpgsqlDataSource source,

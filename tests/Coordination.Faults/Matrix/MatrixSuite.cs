@@ -25,7 +25,10 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
             )
         );
         var logs = folder.CreateSubdirectory("logs").FullName;
-        await using var world = await World.StartAsync(brokerNodes: 1, ct);
+        // The node program of an earlier version knows the default virtual host only.
+        await using var world = await (
+            settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.StartAsync(brokerNodes: 1, ct)
+        );
         var database = await world.NewOutsideDatabaseAsync(ct);
         await using var sink = NpgsqlDataSource.Create(database);
         var upgrade = new Upgrade(settings.Earlier, tell);

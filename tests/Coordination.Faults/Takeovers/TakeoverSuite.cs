@@ -27,7 +27,7 @@ public sealed class TakeoverSuite(int effects, TimeSpan lease, Action<string> te
     {
         var started = TimeProvider.System.GetUtcNow();
         var logs = Directory.CreateDirectory(Path.Combine(Suite.DefaultReports(), $"{started:yyyyMMdd-HHmmss}-takeovers", "logs")).FullName;
-        await using var world = await World.StartAsync(brokerNodes: 1, ct);
+        await using var world = await World.WithUndisturbedBrokerAsync(ct);
         var database = await world.NewOutsideDatabaseAsync(ct);
         await using var sink = NpgsqlDataSource.Create(database);
         await using var fleet = new MatrixFleet(world, new MatrixSettings { Lease = lease }, database, logs);

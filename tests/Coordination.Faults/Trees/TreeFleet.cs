@@ -51,7 +51,7 @@ internal sealed class TreeFleet : IAsyncDisposable
                 )
             )
             .FullName;
-        var world = await World.StartAsync(brokerNodes: 1, ct);
+        var world = await World.WithUndisturbedBrokerAsync(ct);
         var started = new TreeFleet(settings, world, await world.NewOutsideDatabaseAsync(ct), logs);
         await Task.WhenAll(started.fleet.MigrateAsync(ct), started.fleet.StartSinkAsync(ct));
         await world.WatchAsync(ct);

@@ -13,9 +13,9 @@ public sealed class When_the_broker_does_not_answer
     public async Task Flow_answers_within_a_second_and_says_so()
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ct);
-        await using var proxy = new TcpProxy(rabbit.Amqp.Host, rabbit.Amqp.Port);
-        var address = proxy.Through(rabbit.Amqp);
+        var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
+        await using var proxy = new TcpProxy(broker.Host, broker.Port);
+        var address = proxy.Through(broker);
         await using var host = await WorkHost.OnServersAsync(address, ct);
         await host.UntilAsync("flow", flow => flow.GetProperty("queues").ValueKind == JsonValueKind.Array);
 

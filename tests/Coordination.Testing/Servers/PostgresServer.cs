@@ -190,6 +190,8 @@ public sealed class PostgresServer : IAsyncDisposable
         {
             await started.StartAsync(ct);
             await server.ReadyAsync(ct);
+            if (!durable)
+                await server.LetInCheaplyAsync(password, ct);
             return server;
         }
         catch
@@ -197,6 +199,15 @@ public sealed class PostgresServer : IAsyncDisposable
             await server.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Tests open thousands of connections, and each would hash the password 4,096 times. Before PostgreSQL 16 there is no choice.</summary>
+    private async Task LetInCheaplyAsync(string password, CancellationToken ct)
+    {
+        await using var connection = new NpgsqlConnection(ConnectionString);
+        await connection.OpenAsync(ct);
+        if (connection.PostgreSqlVersion.Major >= 16)
+            await ExecuteAsync(connection, $"set scram_iterations = 1; alter role current_user password '{password}'", ct);
     }
 
     // Testcontainers' own builder would wait for published ports.

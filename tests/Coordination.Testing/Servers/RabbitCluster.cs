@@ -50,17 +50,14 @@ public sealed class RabbitCluster : IAsyncDisposable
         {
             await peers.CreateAsync(ct);
             await Task.WhenAll(members.Select(node => node.Container.StartAsync(ct)));
+            // First what costs the starting nodes nothing: each rabbitmqctl takes more than a second of a processor.
+            await Task.WhenAll(Enumerable.Range(1, 3).Select(number => cluster.AnswersAsync(number, ct)));
             await Eventually.Until(
                 async () => (await cluster.CtlAsync(1, "-q", "eval", "length(rabbit_nodes:list_running()).")).Trim() == "3",
                 StartLimit,
                 "three RabbitMQ nodes to be one cluster",
                 ct
             );
-            foreach (var number in Enumerable.Range(1, 3))
-            {
-                await cluster.AnswersAsync(number, ct);
-            }
-
             return cluster;
         }
         catch
@@ -134,6 +131,7 @@ public sealed class RabbitCluster : IAsyncDisposable
                 .WithNetwork(network)
                 .WithNetworkAliases(name)
                 .WithPortBinding(port, 5672)
+                .WithEnvironment(RabbitServer.ErlangArguments, RabbitServer.IdleSchedulersRest)
                 .WithEnvironment("RABBITMQ_ERLANG_COOKIE", cookie)
                 .WithEnvironment("RABBITMQ_DEFAULT_USER", User)
                 .WithEnvironment("RABBITMQ_DEFAULT_PASS", Password)

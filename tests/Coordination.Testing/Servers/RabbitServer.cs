@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
@@ -95,6 +96,16 @@ public sealed class RabbitServer : IAsyncDisposable
         var overview = await answer.Content.ReadFromJsonAsync<JsonElement>(ct);
         return overview.GetProperty("rabbitmq_version").GetString()!;
     }
+
+    /// <summary>Whether it is short of memory or disk, and takes no messages.</summary>
+    public async Task<bool> HasAlarmAsync(CancellationToken ct)
+    {
+        using var answer = await AskAsync(() => management.GetAsync(new Uri("api/health/checks/alarms", UriKind.Relative), ct));
+        return answer.StatusCode == HttpStatusCode.ServiceUnavailable;
+    }
+
+    /// <summary>Whether <see cref="Ctl"/> reaches it.</summary>
+    public bool TakesCommands => node is not null;
 
     /// <summary>The container it runs in; null where it runs in none, or another process has started it.</summary>
     public string? Container => (node as ContainerNode)?.Id;
