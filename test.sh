@@ -80,6 +80,8 @@ export MSBUILDDISABLENODEREUSE=1
 # Programs that live for seconds earn back neither what the runtime learns about their code, nor small heaps, nor a second view of each compiled method, nor a
 # second compilation of what is called 30 times: 0x3E8 are 1,000.
 export DOTNET_TieredPGO=0 DOTNET_GCgen0size=0x4000000 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=0x3E8
+# A thread that spins while it waits for work takes the processor of another program.
+export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
 docker_answers() { [ "$(docker version --format ok 2>/dev/null)" = ok ]; }
 has_rabbitmq() { [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || [ -x /opt/rabbitmq/sbin/rabbitmq-server ]; }
@@ -149,30 +151,60 @@ install_packages() {
     fi
 }
 
+# step <log> <command…>
+step() {
+    local log=$1.log begun=$SECONDS
+    shift
+    "$@" >"$results/$log" 2>&1 </dev/null || {
+        { grep -E ': error |^Error ' "$results/$log" || tail -30 "$results/$log"; } | sed 's| \[.*\]$||' | awk '!seen[$0]++ && ++lines <= 40' >&2
+        [ "$log" != format.log ] || say "dotnet csharpier format . mends this"
+        die "$* failed (whole output: artifacts/test-results/$log)"
+    }
+    grep 'Not checked for known vulnerabilities' "$results/$log" || true
+    say "$*: $((SECONDS - begun)) s"
+}
+
+check_format() { step tools dotnet tool restore; step format dotnet csharpier check .; }
+compile() {
+    step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true
+    step build dotnet build Coordination.sln -c Release --no-restore -p:AheadOfTime=true
+    share_compiled
+}
+
+# What was compiled ahead of time for the fault suites spares the other tests the same work. The tests of packages and of compatibility keep the assemblies
+# that users get. The next build puts them back everywhere.
+share_compiled() {
+    local node=artifacts/bin/Coordination.Faults.Node compiled name other
+    [ -e $node/ahead/done ] || return 0
+    for compiled in "$node"/ahead/*.dll; do
+        name=${compiled##*/}
+        for other in artifacts/bin/{*.Tests,Coordination.Faults.Sink}/release/"$name"; do
+            case $other in *.Packages.Tests/* | *.Compatibility.Tests/* | *.Contracts.Tests/*) continue ;; esac
+            if [ -e "$other" ] && cmp -s "$other" "$node/release/$name"; then ln -f "$compiled" "$other"; fi
+        done
+    done
+}
+lint_page() { step page-lint npm --prefix src/Coordination.Monitor/web run lint; }
+test_page() { step page npm --prefix src/Coordination.Monitor/web test; }
+
+side_by_side() {
+    local other code=0
+    "$1" &
+    other=$!
+    ("$2") || code=$?
+    wait $other || code=$?
+    return $code
+}
+
 build() {
     command -v dotnet >/dev/null || die "no dotnet here. Install the .NET 10 SDK: https://dotnet.microsoft.com/download"
     dotnet --version >/dev/null 2>&1 || { dotnet --version || true; die "the .NET SDK that global.json names is not installed"; }
     install_node
     mkdir -p "$results"
-    local step
-    for step in "tool restore" "restore Coordination.sln --locked-mode -p:AheadOfTime=true" "build Coordination.sln -c Release --no-restore -p:AheadOfTime=true" "csharpier check ."; do
-        say "dotnet $step"
-        # shellcheck disable=SC2086
-        dotnet $step >"$results/build.log" 2>&1 </dev/null || {
-            grep -E '(: |^)[Ee]rror' "$results/build.log" | sed 's| \[.*\]$||' | sort -u | head -40 >&2 || true
-            [ "${step%% *}" != csharpier ] || say "dotnet csharpier format . mends this"
-            die "dotnet $step failed (whole output: artifacts/test-results/build.log)"
-        }
-        grep 'Not checked for known vulnerabilities' "$results/build.log" || true
-    done
-    # The build has installed what the page needs.
-    for step in check lint test; do
-        say "npm run $step (the monitor's page)"
-        (cd src/Coordination.Monitor/web && npm run "$step") >"$results/page.log" 2>&1 </dev/null || {
-            tail -30 "$results/page.log" >&2
-            die "npm run $step failed (whole output: artifacts/test-results/page.log)"
-        }
-    done
+    say "building"
+    side_by_side check_format compile
+    # The build has installed what the page needs, and checked its types.
+    side_by_side lint_page test_page
 }
 
 # Sets first, and second where two kinds of servers are wanted and had.

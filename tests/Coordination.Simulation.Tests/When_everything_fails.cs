@@ -34,10 +34,9 @@ public sealed class When_everything_fails
     [Fact]
     public async Task The_same_seeds_happen_the_same_way_again()
     {
-        var first = await SimulationProcess.RunAsync("--seeds", "1-25");
-        var second = await SimulationProcess.RunAsync("--seeds", "1-25");
-        second.Hash.ShouldBe(first.Hash);
-        first.Seeds.ShouldBe(25);
+        var both = await Task.WhenAll(SimulationProcess.RunAsync("--seeds", "1-25"), SimulationProcess.RunAsync("--seeds", "1-25"));
+        both[1].Hash.ShouldBe(both[0].Hash);
+        both[0].Seeds.ShouldBe(25);
     }
 
     private static string? Commit =>

@@ -7,8 +7,8 @@ namespace Coordination.TestRun;
 /// </summary>
 internal static class Schedule
 {
-    /// <summary>So many programs run at once: on two processors this many keep both busy, and no test waits for a processor longer than for what it tests.</summary>
-    private const int SideBySide = 2;
+    /// <summary>Places for programs that run at once. Two would leave two processors idle for a tenth of the time.</summary>
+    private const int SideBySide = 3;
 
     /// <summary>So many where they wait for servers that come and go.</summary>
     private const int Waiting = 3;
@@ -37,27 +37,33 @@ internal static class Schedule
         string[] there = [Short, AnyServer, alike ? "depends=server-start" : "depends=server-version"];
         TestProgram[] idle = [.. programs.Where(program => program.IsIdle)];
         TestProgram[] busy = [.. programs.Where(program => !program.IsIdle)];
-        List<Phase> phases =
+        return
         [
-            SideBySideWith("side by side", programs, first, first, [.. here, Shared]),
+            new(
+                "side by side",
+                SideBySide,
+                [
+                    .. programs.SelectMany(program =>
+                        Parts([program], first, first, [.. here, Shared]).Concat(Parts([program], second, $"{second}", [.. there, Shared]))
+                    ),
+                ]
+            ),
             new(
                 "alone, mostly waiting",
                 Waiting,
                 [
-                    .. Parts(idle, first, first + "-versions", [.. here, Alone, AnyServer, "depends=server-version"]),
-                    .. Parts(idle, first, first + "-alone", [.. here, Alone, AnyServer, "depends!=server-version"]),
                     .. first == NativeServers ? [] : Parts(idle, first, first + "-engine", [.. here, Alone, "needs=containers"]),
-                    .. second is null ? [] : Parts(idle, second, second + "-alone", [.. there, Alone]),
+                    .. Parts(idle, first, first + "-alone", [.. here, Alone, AnyServer, "depends!=server-version"]),
+                    .. Parts(idle, first, first + "-versions", [.. here, Alone, AnyServer, "depends=server-version"]),
+                    .. Parts(idle, second, second + "-alone", [.. there, Alone]),
                 ]
             ),
-            OneByOne("alone", busy, first, first + "-alone", [.. here, Alone]),
+            new(
+                "alone",
+                AtOnce: 1,
+                [.. Parts(busy, first, first + "-alone", [.. here, Alone]), .. Parts(busy, second, second + "-alone", [.. there, Alone])]
+            ),
         ];
-        if (second is not null)
-        {
-            phases.Add(SideBySideWith($"side by side, {second}", programs, second, second, [.. there, Shared]));
-            phases.Add(OneByOne($"alone, {second}", busy, second, second + "-alone", [.. there, Alone]));
-        }
-        return phases;
     }
 
     /// <summary>The long forms, or the one of this name; null where there is none.</summary>
@@ -84,7 +90,7 @@ internal static class Schedule
             from program in programs
             where
                 !name.StartsWith("Coordination.", StringComparison.Ordinal) || name.StartsWith(program.Name + ".", StringComparison.Ordinal)
-            select (program, name);
+            group name by program;
         return
         [
             .. Enumerable
@@ -92,7 +98,14 @@ internal static class Schedule
                 .Select(time => new Phase(
                     $"time {time}",
                     AtOnce: 1,
-                    [.. parts.Select(part => new Part(part.program, servers, $"{time:00}", ["-method", $"*{part.name}*"]))]
+                    [
+                        .. parts.Select(part => new Part(
+                            part.Key,
+                            servers,
+                            $"{time:00}",
+                            [.. part.SelectMany(name => new[] { "-method", $"*{name}*" })]
+                        )),
+                    ]
                 )),
         ];
     }
@@ -120,6 +133,13 @@ internal static class Schedule
         params string[] conditions
     ) => new(name, AtOnce: 1, Parts(programs, servers, folder, conditions));
 
-    private static Part[] Parts(IReadOnlyList<TestProgram> programs, string servers, string folder, string[] conditions) =>
-        [.. programs.Select(program => new Part(program, servers, folder, Part.Where(conditions)))];
+    private static Part[] Parts(IReadOnlyList<TestProgram> programs, string? servers, string folder, string[] conditions) =>
+        servers is null
+            ? []
+            :
+            [
+                .. programs
+                    .Where(program => conditions.All(program.MayMeet))
+                    .Select(program => new Part(program, servers, folder, Part.Where(conditions))),
+            ];
 }

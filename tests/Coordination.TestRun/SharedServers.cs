@@ -35,9 +35,9 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
     public async Task<bool> AreAlikeAsync(string one, string other)
     {
         var versions = new List<string>();
+        await Task.WhenAll(AddressesAsync(one), AddressesAsync(other));
         foreach (var kind in new[] { one, other })
         {
-            await AddressesAsync(kind);
             var running = await kinds[kind];
             versions.Add($"RabbitMQ {await running.Rabbit.VersionAsync()}, PostgreSQL {await running.Postgres.VersionAsync()}");
             Console.WriteLine($"  {kind}: {versions[^1]}");

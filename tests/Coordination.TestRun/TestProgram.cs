@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Coordination.TestRun;
 
 /// <summary>A test project as the build left it: a program that runs its own tests.</summary>
@@ -9,14 +11,31 @@ internal sealed record TestProgram(string Name, string File)
         "Coordination.Monitor.Browser.Tests",
         "Coordination.Monitor.Tests",
         "Coordination.Sagas.Tests",
+        "Coordination.EndToEnd.Tests",
+        "Coordination.Host.Tests",
         "Coordination.Workers.Tests",
         "Coordination.Persistence.Tests",
-        "Coordination.Host.Tests",
+        "Coordination.Edges.Tests",
+        "Coordination.Packages.Tests",
+        "Coordination.Testing.Tests",
         "Coordination.Simulation.Tests",
     ];
 
     /// <summary>Whether those of its tests that run alone leave the processors idle: they wait for servers that come and go.</summary>
     public bool IsIdle => Name is "Coordination.Edges.Tests" or "Coordination.Monitor.Tests";
+
+    /// <summary>How many of a phase's places it takes: a browser needs as much as a second program.</summary>
+    public int Places => Name is "Coordination.Monitor.Browser.Tests" ? 2 : 1;
+
+    /// <summary>False where a condition asks for a trait that the program does not name: starting it only to hear that takes most of a second.</summary>
+    public bool MayMeet(string condition)
+    {
+        if (condition.Split('=') is not [var name, var value] || name.EndsWith('!') || value.Contains('*'))
+            return true;
+        // As an assembly stores an attribute's short texts: each behind its length (ECMA-335, II.23.3).
+        var stored = Encoding.UTF8.GetBytes($"{(char)name.Length}{name}{(char)value.Length}{value}");
+        return System.IO.File.ReadAllBytes(File + ".dll").AsSpan().IndexOf(stored) >= 0;
+    }
 
     public static IReadOnlyList<TestProgram> All(string root) =>
         [

@@ -25,20 +25,31 @@ internal sealed class TestRuns(PartRun run)
         Say($"{phase.Name}: {clock.Elapsed.TotalSeconds:0} s");
     }
 
-    private Task RunAsync(IReadOnlyList<Part> parts, int atOnce) =>
-        Parallel.ForEachAsync(
-            parts,
-            new ParallelOptions { MaxDegreeOfParallelism = atOnce },
-            async (part, _) =>
+    private async Task RunAsync(IReadOnlyList<Part> parts, int places)
+    {
+        var running = new Dictionary<Task, int>();
+        foreach (var part in parts)
+        {
+            while (running.Count > 0 && running.Values.Sum() + part.Program.Places > places)
             {
-                var result = await run.RunAsync(part);
-                lock (finished)
-                {
-                    finished.Add((part, result));
-                    Tell(result);
-                }
+                var ended = await Task.WhenAny(running.Keys);
+                running.Remove(ended);
+                await ended;
             }
-        );
+            running[RunAsync(part)] = part.Program.Places;
+        }
+        await Task.WhenAll(running.Keys);
+    }
+
+    private async Task RunAsync(Part part)
+    {
+        var result = await run.RunAsync(part);
+        lock (finished)
+        {
+            finished.Add((part, result));
+            Tell(result);
+        }
+    }
 
     private async Task<Verdict> RepeatAsync()
     {

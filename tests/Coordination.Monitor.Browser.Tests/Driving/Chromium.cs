@@ -16,6 +16,10 @@ public sealed class Chromium : IAsyncDisposable
         "--disable-component-update",
         "--disable-sync",
         "--renderer-process-limit=1",
+        // A page lives for seconds here: too short to earn back optimised code, small heaps, or messages between processes.
+        "--js-flags=--max-opt=1 --min-semi-space-size=32 --initial-old-space-size=512",
+        "--in-process-gpu",
+        "--enable-features=NetworkServiceInProcess2",
     ];
 
     private readonly SemaphoreSlim gate = new(1, 1);
