@@ -14,6 +14,9 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
 
     /// <summary>How long SQLite itself waits for another process. Its client asks again until <see cref="SqliteStoreOptions.LockTimeout"/> is over.</summary>
     private const int BusyMilliseconds = 100;
+
+    /// <summary>A unit of work that is still open so long after the store's end was forgotten.</summary>
+    private static readonly TimeSpan LastTurn = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim turn = new(1, 1);
     private readonly Dictionary<string, SqliteCommand> commands = new(StringComparer.Ordinal);
     private static readonly Statement BeginPart = new("SAVEPOINT part");
@@ -21,6 +24,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     private static readonly Statement UndoPart = new("ROLLBACK TO part");
     private readonly Burst burst = new([], clock);
     private SqliteConnection? connection;
+    private bool closed;
 
     /// <summary>The transaction under way. Whoever has the turn may touch it.</summary>
     private SharedCommit? shared;
@@ -46,6 +50,12 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         finally
         {
             Interlocked.Decrement(ref waiting);
+        }
+
+        if (Volatile.Read(ref closed))
+        {
+            turn.Release();
+            throw new ObjectDisposedException($"The store of {options.Path}");
         }
 
         try
@@ -195,10 +205,23 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         return command;
     }
 
+    /// <summary>Whoever is writing may finish: a connection is for one thread at a time. Whoever still waits for a turn is refused.</summary>
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref closed, true))
+        {
+            return;
+        }
+
+        var hasTurn = turn.Wait(LastTurn);
+        var over = hasTurn && shared is { } all ? Commit(all) : null;
         Discard();
-        turn.Dispose();
+        if (hasTurn)
+        {
+            turn.Release();
+        }
+
+        over?.Tell(burst);
     }
 
     private SqliteConnection Open()

@@ -1,3 +1,4 @@
+using Coordination.Testing;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
@@ -68,6 +69,33 @@ public sealed class Embedded_on_SQLite : EmbeddedConformance
 public sealed class On_SQLite
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_store_that_closes_while_many_write_keeps_what_it_has_confirmed_and_refuses_the_rest()
+    {
+        var file = SqliteStores.NewFile();
+        var store = await SqliteStores.StartAsync(null, file);
+        var (units, row, confirmed) = (store.Units, store.Effect("written"), 0);
+        var writers = Enumerable.Range(0, 8).Select(_ => Task.Run(WriteAsync, Ct)).ToList();
+        await Eventually.Until(() => Volatile.Read(ref confirmed) > 50, TimeSpan.FromSeconds(30), "rows to be written", Ct);
+
+        await store.DisposeAsync();
+
+        foreach (var writer in writers)
+            await Should.ThrowAsync<ObjectDisposedException>(writer.WaitAsync(TimeSpan.FromSeconds(20), Ct));
+        await using var again = await SqliteStores.StartAsync(null, file, migrate: false);
+        (await again.EffectsAsync("written")).ShouldBe(confirmed);
+
+        async Task WriteAsync()
+        {
+            while (true)
+            {
+                await units.ExecuteAsync(row, Ct);
+                Interlocked.Increment(ref confirmed);
+                await Task.Yield();
+            }
+        }
+    }
 
     [Fact]
     public async Task Units_of_work_take_turns_and_reads_do_not_wait_for_them()
