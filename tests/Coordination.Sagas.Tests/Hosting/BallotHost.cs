@@ -57,12 +57,31 @@ internal sealed class BallotHost : IAsyncDisposable
         return ballot.BallotId;
     }
 
-    public async Task SendAsync(Guid ballot, object message)
+    /// <returns>The message's id.</returns>
+    public async Task<Guid> SendAsync(Guid ballot, object message)
     {
         var envelope = host.Services.GetRequiredService<EnvelopeFactory>().Root(ballot);
         await using var work = Units.Create();
         work.Send(ContractOutgoing.To(Wire.BallotsEndpoint, message, envelope));
         await work.CommitAsync();
+        return envelope.MessageId;
+    }
+
+    /// <summary>Sends each when the one before it is handled: votes, answers and reports that are under way together have no order.</summary>
+    public async Task SendInTurnAsync(Guid ballot, params object[] messages)
+    {
+        foreach (var message in messages)
+        {
+            var handled = new Statement(
+                $"SELECT 1 FROM {Units.Dialect.Table("inbox")} WHERE message_id = @id",
+                ("id", await SendAsync(ballot, message), ColumnKind.Uuid)
+            );
+            await Eventually.Until(
+                async () => (await Units.QueryAsync(handled, _ => true)).Count > 0,
+                Patience,
+                $"{message} to be handled"
+            );
+        }
     }
 
     /// <summary>Sends a message with members its contract does not have, as a sender of this minor version of it.</summary>

@@ -47,9 +47,12 @@ public abstract partial class HostedBallots
         open.Option.ShouldBeNull();
         (await host.RecordAsync(ballot)).ShouldContain(line => line.Line.Contains("secret-review"), "people see the dissent's reasons");
 
-        await host.SendAsync(ballot, Answer(ballot, "fraud-desk", "refund"));
-        await host.SendAsync(ballot, Answer(ballot, "ada", "review"));
-        await host.SendAsync(ballot, Answer(ballot, "bob", "refund"));
+        await host.SendInTurnAsync(
+            ballot,
+            Answer(ballot, "fraud-desk", "refund"),
+            Answer(ballot, "ada", "review"),
+            Answer(ballot, "bob", "refund")
+        );
         var end = await host.UntilAsync(ballot, "decided");
 
         end.Option.ShouldBe("review");
@@ -130,7 +133,7 @@ public abstract partial class HostedBallots
                 },
             }
         )
-            await host.SendAsync(ballot, vote);
+            await host.SendInTurnAsync(ballot, vote);
         await Eventually.Until(async () => (await host.TreatmentsAsync(ballot)).Count == 6, Patience, "all votes are recorded");
 
         (await host.TreatmentsAsync(ballot))
@@ -206,8 +209,7 @@ public abstract partial class HostedBallots
             Right = "review",
             ReportedBy = "accounting",
         };
-        await host.SendAsync(ballot, report);
-        await host.SendAsync(ballot, report with { Right = "refund" });
+        await host.SendInTurnAsync(ballot, report, report with { Right = "refund" });
         await Eventually.Until(async () => (await VotersAsync(host)).Count > 0, Patience, "the outcome is counted");
         var next = await host.OpenAsync(Ballot());
         await host.UntilAsync(next, "decided");
