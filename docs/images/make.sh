@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Makes the README's pictures of the monitor from the sample: docs/images/make.sh. Needs curl and Chromium (COORDINATION_CHROMIUM, /usr/bin/chromium by default).
+# Makes the README's pictures of the monitor from the sample: docs/images/make.sh. Needs curl and Chromium (COORDINATION_CHROMIUM, or on the PATH).
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 images=$root/docs/images
-chromium=${COORDINATION_CHROMIUM:-/usr/bin/chromium}
+chromium=${COORDINATION_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || echo chromium)}
+as_root=()
+[ "$(id -u)" != 0 ] || as_root=(--no-sandbox)
 work=$(mktemp -d)
 sample=
 trap '[ -z "$sample" ] || kill "$sample" 2>/dev/null || true; wait 2>/dev/null || true; rm -rf "$work"' EXIT
@@ -22,11 +24,21 @@ address=$(sed -n 's/^Monitor: //p' "$work/log")
 id() { curl -sSf "${address}api/v1/$1" | grep -o "\"$2\":\"[^\"]*\"" | head -1 | cut -d'"' -f4; }
 
 # shot <file> <path> <height>
+# The browser's virtual time does not wait for the live connection: a picture without it is taken again.
 shot() {
-    "$chromium" --headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync \
-        --user-data-dir="$work/browser" --hide-scrollbars --window-size="1440,$3" --virtual-time-budget=6000 --screenshot="$images/$1" "$address$2" >"$work/$1.log" 2>&1 \
-        || { cat "$work/$1.log" >&2; exit 1; }
-    echo "docs/images/$1"
+    local try
+    for ((try = 0; try < 20; try++)); do
+        "$chromium" --headless "${as_root[@]}" --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync \
+            --user-data-dir="$work/browser" --hide-scrollbars --font-render-hinting=none --window-size="1440,$3" --virtual-time-budget=6000 --dump-dom \
+            --screenshot="$work/$1" "$address$2" >"$work/$1.log" 2>&1 || { cat "$work/$1.log" >&2; exit 1; }
+        if grep -q '>Live<' "$work/$1.log"; then
+            mv "$work/$1" "$images/$1"
+            echo "docs/images/$1"
+            return
+        fi
+    done
+    echo "The page for $1 never said that it is live." >&2
+    exit 1
 }
 
 shot overview.png "" 760
