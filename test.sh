@@ -16,7 +16,7 @@ Broker and database tests run on real servers:
   --native        on private RabbitMQ and PostgreSQL processes of this machine; their packages are
                   installed with apt-get if they are missing (root or sudo); without the tests that
                   need containers, which are a broker cluster's
-  --both          everything as with (nothing), then on native servers what depends on a server's version or start
+  --both          everything as with (nothing), and on native servers what depends on a server's version or start
   --unit          only the tests that need no server and no browser
 
   --full PART     one long form by itself, in under an hour:

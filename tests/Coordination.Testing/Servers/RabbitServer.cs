@@ -131,7 +131,7 @@ public sealed class RabbitServer : IAsyncDisposable
     /// <summary>Runs a line of shell as a person types it at the server.</summary>
     public Task<string> TypeAsync(string line) => Node.RunAsync("/bin/sh", ["-c", line], CancellationToken.None);
 
-    /// <summary>Runs rabbitmqctl of a dedicated server and returns what it printed.</summary>
+    /// <summary>Runs rabbitmqctl and returns what it printed.</summary>
     public Task<string> Ctl(params string[] arguments) => Node.RunAsync("rabbitmqctl", arguments, CancellationToken.None);
 
     /// <summary>Stops a dedicated server in good order: ports and data are kept.</summary>
