@@ -11,6 +11,7 @@ namespace Coordination.Monitor.Tests.Matters;
 internal sealed class Receiver : IAsyncDisposable
 {
     private readonly WebApplication app;
+    private readonly Lock gate = new();
 
     private Receiver(WebApplication app) => this.app = app;
 
@@ -37,10 +38,19 @@ internal sealed class Receiver : IAsyncDisposable
         using var reader = new StreamReader(context.Request.Body);
         var body = await reader.ReadToEndAsync();
         var headers = context.Request.Headers;
-        Messages.Enqueue(
-            new Received(context.Request.Path, body, headers["webhook-id"]!, headers["webhook-timestamp"]!, headers["webhook-signature"]!)
-        );
-        context.Response.StatusCode = Answer(Messages.Count);
+        lock (gate)
+        {
+            Messages.Enqueue(
+                new Received(
+                    context.Request.Path,
+                    body,
+                    headers["webhook-id"]!,
+                    headers["webhook-timestamp"]!,
+                    headers["webhook-signature"]!
+                )
+            );
+            context.Response.StatusCode = Answer(Messages.Count);
+        }
         if (context.Response.StatusCode == StatusCodes.Status307TemporaryRedirect)
             context.Response.Headers.Location = "/elsewhere";
     }

@@ -16,14 +16,19 @@ public abstract class When_nobody_looks(bool postgres)
     public async Task The_first_in_line_is_told_once_though_two_processes_look_and_its_address_was_away()
     {
         await using var receiver = await Receiver.StartAsync();
-        receiver.Answer = number => number == 1 ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
+        receiver.Answer = number => IsFirstTry(number) ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
         await using var host = await ActingHost.StartAsync(postgres, monitor => Tell(monitor, receiver));
         using var other = ActivatorUtilities.CreateInstance<MatterWatch>(host.Services);
         await other.StartAsync(TestContext.Current.CancellationToken);
         var run = await host.RunAsync("asking", "input-wait");
         using var ann = host.As("ann", "viewer");
 
-        await UntilAsync(async () => (await StatusesAsync(ann)).SequenceEqual(["delivered"]), "a message that has arrived");
+        // Without any patience, people may also hear of an agent that was still starting.
+        var told = receiver.Messages.Where(message => message.Body.Contains($"{run}", StringComparison.Ordinal));
+        await UntilAsync(
+            async () => told.Any() && (await StatusesAsync(ann)).Distinct().SequenceEqual(["delivered"]),
+            "a message that has arrived"
+        );
         // A process that begins anew finds what was said, and says it no second time.
         await other.StopAsync(TestContext.Current.CancellationToken);
         using var later = ActivatorUtilities.CreateInstance<MatterWatch>(host.Services);
@@ -31,8 +36,8 @@ public abstract class When_nobody_looks(bool postgres)
         await Task.Delay(500, TestContext.Current.CancellationToken);
         await later.StopAsync(TestContext.Current.CancellationToken);
 
-        var (first, second) = (receiver.Messages.First(), receiver.Messages.Last());
-        receiver.Messages.Count.ShouldBe(2);
+        var (first, second) = (told.First(), told.Last());
+        told.Count().ShouldBe(2);
         (second.Id, second.Body).ShouldBe((first.Id, first.Body), "a repeat can be told by its id");
         NoticeSignature
             .Of(
@@ -47,6 +52,9 @@ public abstract class When_nobody_looks(bool postgres)
         (data.GetProperty("title").GetString(), data.GetProperty("link").GetString()).ShouldBe(
             ("asking asks a person", $"https://monitor.example.org/coordination/runs/{run}")
         );
+
+        bool IsFirstTry(int number) =>
+            receiver.Messages.Take(number - 1).All(earlier => earlier.Id != receiver.Messages.ElementAt(number - 1).Id);
     }
 
     [Fact, Trait("req", "OPS-02")]
@@ -68,8 +76,10 @@ public abstract class When_nobody_looks(bool postgres)
         );
 
         receiver.Messages.ShouldAllBe(message => message.Path == "/hook");
-        var notice = (await ann.ReadAsync("notices")).GetProperty("rows")[0];
-        notice.GetProperty("error").GetString().ShouldBe("it answered 307, and redirects are not followed");
+        var notices = (await ann.ReadAsync("notices")).GetProperty("rows").EnumerateArray();
+        notices
+            .Select(notice => notice.TryGetProperty("error", out var error) ? error.GetString() : null)
+            .ShouldContain("it answered 307, and redirects are not followed");
     }
 
     private static void Tell(MonitorOptions monitor, Receiver receiver)
