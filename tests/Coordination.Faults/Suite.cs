@@ -92,7 +92,9 @@ public sealed class Suite(SuiteSettings settings, Action<string> tell)
             reasons.Add($"only {ended} of {submitted} runs had ended before healing");
         }
 
+        // A targeted fault always meets work: a process passes a failpoint only with a message in its hands, which may be of no open run.
         var idle = faults
+            .Where(fault => FaultClass.For(settings.BrokerNodes).Contains(fault.Class))
             .GroupBy(fault => fault.Class)
             .Where(faults => faults.All(fault => fault.OpenRuns == 0))
             .Select(faults => faults.Key);
