@@ -173,7 +173,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                         head: 'Build',
                         cell: row => (
                           <span title={revealedText(row.build)}>
-                            <Untrusted text={shortBuild(row.build)} line />
+                            <Untrusted text={shortBuild(row.build)} />
                           </span>
                         ),
                       },
