@@ -34,8 +34,17 @@ internal sealed class Payer(Bank bank) : ICompensatingAgent<Bill, Paid>
     public async Task<Paid> ExecuteAsync(Bill input, AgentContext context, CancellationToken cancellationToken)
     {
         bank.Begun.Enqueue(input.Name);
-        using var stop = cancellationToken.Register(() => bank.Stopped.Enqueue(TimeProvider.System.GetUtcNow()));
-        await bank.Pay(input, cancellationToken);
+        try
+        {
+            await bank.Pay(input, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            // Not by a callback of the token: this method may end, and take it away, before its turn has come.
+            bank.Stopped.Enqueue(TimeProvider.System.GetUtcNow());
+            throw;
+        }
+
         var paid = await context.Effect(
             Pay,
             new { input.Name },
