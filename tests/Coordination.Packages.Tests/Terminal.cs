@@ -71,6 +71,9 @@ internal sealed class Terminal : IDisposable
     /// <summary>Types a block whose last command does not end.</summary>
     public void Leave(string block) => Begin(block);
 
+    /// <summary>A shell goes on after a command that failed, so the last line of a block may do its work all the same.</summary>
+    public void ShouldHaveNoFailure() => Output.ShouldNotContain(Failure, Case.Sensitive, Output);
+
     public void Dispose()
     {
         shell.Kill(entireProcessTree: true);

@@ -185,6 +185,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
             $"the monitor's page. {terminal.Output}",
             Cancel
         );
+        terminal.ShouldHaveNoFailure();
         Close(terminal);
     }
 
@@ -232,13 +233,16 @@ public sealed partial class The_first_pages : IAsyncDisposable
             Cancel
         );
 
-    private static Task SaysAsync(Terminal terminal, string words) =>
-        Eventually.Until(
+    private static async Task SaysAsync(Terminal terminal, string words)
+    {
+        await Eventually.Until(
             () => terminal.Output.Contains(words, StringComparison.Ordinal),
             Patience,
             $"'{words}' after\n{terminal.Output}",
             Cancel
         );
+        terminal.ShouldHaveNoFailure();
+    }
 
     private Terminal Open(string place)
     {
