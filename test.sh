@@ -33,12 +33,13 @@ Broker and database tests run on real servers:
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
   --full          everything above, one after the other: about five hours
-  --unsteady NAME…   runs these tests twenty times
+  --unsteady NAME…   runs these tests twenty times; one failure is red, and so is a name that no test has
   --requirements  prints id, number of tests and result of each requirement, from the last run
                   (which is made first if there is none)
 
 A test that fails runs once more, alone. If it passes then, the lines before the last name it as unsteady. Tests that look for
-counterexamples, or that hold a promise about compatibility or security, get no second chance. More than three unsteady tests are red.
+counterexamples, or that hold a promise about compatibility or security, get no second chance, unless their server did not answer.
+More than three unsteady tests are red, and so is a test program that crashes, runs too long or has no test.
 
 The last line is "N passed, N failed, N skipped"; the exit code is 0 only if nothing failed and nothing was skipped.
 Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (1200; a long form 7200).

@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace Coordination.TestRun;
 
 /// <summary>Tests of one program that run together, on one kind of server.</summary>
@@ -16,4 +18,15 @@ internal sealed record Part(TestProgram Program, string Servers, string Folder, 
 }
 
 /// <summary>Parts that may run at the same time, or must not.</summary>
-internal sealed record Phase(string Name, int AtOnce, IReadOnlyList<Part> Parts);
+internal sealed record Phase(string Name, int AtOnce, IReadOnlyList<Part> Parts)
+{
+    /// <summary>Names of programs, or pieces of the names of tests: a test of each must run in it. A filter that chooses nothing fails nothing by itself.</summary>
+    public IReadOnlyList<string> Expects { get; init; } = [];
+
+    /// <summary>What it expects, and none of these results has.</summary>
+    public IReadOnlyList<string> MissingFrom(IEnumerable<ProjectResult> results)
+    {
+        var ran = results.SelectMany(result => result.Tests.Select(test => $"{result.Name} {test.Method}")).ToList();
+        return [.. Expects.Where(name => !ran.Exists(test => FileSystemName.MatchesSimpleExpression($"*{name}*", test)))];
+    }
+}

@@ -11,6 +11,8 @@ const string Usage = """
     """;
 
 var root = Directory.GetCurrentDirectory();
+if (!Directory.Exists(Path.Combine(root, "tests")))
+    return Refuse($"Start it in the repository's root.\n{Usage}");
 var programs = TestProgram.All(root);
 var results = Path.Combine(
     root,
@@ -22,6 +24,15 @@ var results = Path.Combine(
 );
 if (args is ["requirements"])
     return Requirements.Tell(ProjectResult.ReadAll([results]));
+
+if (programs.FirstOrDefault(program => !File.Exists(program.File)) is { } unbuilt)
+    return Refuse($"There is no {unbuilt.File}: add its project to Coordination.sln, and let ./test.sh build it.");
+var seconds = args is ["full", ..] ? 7_200 : 1_200;
+if (
+    Environment.GetEnvironmentVariable("COORDINATION_TEST_LIMIT") is { Length: > 0 } given
+    && (!int.TryParse(given, CultureInfo.InvariantCulture, out seconds) || seconds is < 1 or > 86_400)
+)
+    return Refuse($"COORDINATION_TEST_LIMIT is \"{given}\": expected seconds, from 1 to 86400.");
 
 await using var servers = new SharedServers(root);
 IReadOnlyList<Phase>? phases = args switch
@@ -35,20 +46,20 @@ IReadOnlyList<Phase>? phases = args switch
     _ => null,
 };
 if (phases is null)
-{
-    Console.Error.WriteLine(Usage);
-    return 2;
-}
+    return Refuse(Usage);
 
 if (Directory.Exists(results))
     Directory.Delete(results, recursive: true);
-var limit = TimeSpan.FromSeconds(
-    double.Parse(
-        Environment.GetEnvironmentVariable("COORDINATION_TEST_LIMIT") ?? (args[0] == "full" ? "7200" : "1200"),
-        CultureInfo.InvariantCulture
-    )
-);
-var verdict = await new TestRuns(new PartRun(results, limit, servers.AddressesAsync)).RunAsync(phases);
+var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync));
+
+// Whoever asks whether a test is steady must hear of every failure.
+var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
 foreach (var line in verdict.Lines())
     Console.WriteLine(line);
 return verdict.IsGreen ? 0 : 1;
+
+static int Refuse(string why)
+{
+    Console.Error.WriteLine(why);
+    return 2;
+}

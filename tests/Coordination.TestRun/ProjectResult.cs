@@ -17,6 +17,9 @@ internal sealed record ProjectResult(
     /// <summary>The exit code of a program that was stopped because its time was over.</summary>
     public const int RanTooLong = 124;
 
+    /// <summary>xunit's exit code where tests have failed.</summary>
+    private const int TestsFailed = 1;
+
     /// <summary>
     /// What a program says when every test has ended and is written down, and a library's thread keeps it up: its runner would wait for ten seconds and then end it.
     /// </summary>
@@ -30,6 +33,9 @@ internal sealed record ProjectResult(
     public int Skipped => Count("Skip");
 
     public IEnumerable<TestResult> FailedTests => Tests.Where(test => test.Outcome == "Fail");
+
+    /// <summary>Whether that very test has passed here, and nothing beside it went wrong.</summary>
+    public bool Clears(TestResult failed) => Failed + Skipped == 0 && Tests.Any(test => test.Name == failed.Name && test.Outcome == "Pass");
 
     public static ProjectResult Read(string exitFile)
     {
@@ -56,8 +62,11 @@ internal sealed record ProjectResult(
         }
         if (exitCode == RanTooLong)
             trouble = "It was stopped because it ran too long.";
-        else if (exitCode != 0 && trouble is null && !tests.Exists(test => test.Outcome == "Fail") && !OnlyLeftThreads(log))
-            trouble = "It failed without naming a test.";
+        else if (exitCode != 0 && trouble is null && !OnlyLeftThreads(log))
+            trouble =
+                exitCode != TestsFailed ? "It crashed."
+                : tests.Exists(test => test.Outcome == "Fail") ? null
+                : "It failed without naming a test.";
         if (trouble is not null)
             trouble = $"{trouble} Exit code {exitCode}, see {log}";
         return new ProjectResult(name, Path.GetFileName(folder), exitCode, seconds, tests, trouble);

@@ -8,13 +8,13 @@ internal static class Requirements
     {
         // A test that ran on two kinds of servers is one test; it passes if it passed on both. One that was repeated counts as it ended then.
         var repeated = results
-            .Where(result => result.Part == TestRuns.Repeated)
+            .Where(IsRepeat)
             .SelectMany(result => result.Tests)
             .Where(test => test.Outcome == "Pass")
             .Select(test => test.Name)
             .ToHashSet(StringComparer.Ordinal);
         var rows = results
-            .Where(result => result.Part != TestRuns.Repeated)
+            .Where(result => !IsRepeat(result))
             .SelectMany(result => result.Tests)
             .SelectMany(test =>
                 test.Requirements.Select(id => (Id: id, test.Name, Good: test.Outcome == "Pass" || repeated.Contains(test.Name)))
@@ -35,4 +35,6 @@ internal static class Requirements
         Console.WriteLine($"{rows.Count} requirements with tests, {rows.Count(row => row.Bad.Count > 0)} failing");
         return rows.Exists(row => row.Bad.Count > 0) ? 1 : 0;
     }
+
+    private static bool IsRepeat(ProjectResult result) => result.Part.StartsWith(TestRuns.Repeated, StringComparison.Ordinal);
 }

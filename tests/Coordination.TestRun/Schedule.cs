@@ -47,7 +47,10 @@ internal static class Schedule
                         Parts([program], first, first, [.. here, Shared]).Concat(Parts([program], second, $"{second}", [.. there, Shared]))
                     ),
                 ]
-            ),
+            )
+            {
+                Expects = [.. programs.Select(program => program.Name)],
+            },
             new(
                 "alone, mostly waiting",
                 Waiting,
@@ -77,7 +80,10 @@ internal static class Schedule
             where name is null || name == form.Name
             from program in programs
             where program.Name == form.Program
-            select new Phase(form.Name, AtOnce: 1, [new Part(program, servers, form.Name, form.Choice) { Environment = form.Environment }]),
+            select new Phase(form.Name, AtOnce: 1, [new Part(program, servers, form.Name, form.Choice) { Environment = form.Environment }])
+            {
+                Expects = [program.Name],
+            },
             .. name == NativeServers || (name is null && servers != NativeServers) ? WithServers(programs, NativeServers) : [],
         ];
     }
@@ -85,8 +91,9 @@ internal static class Schedule
     /// <summary>Tests of these names, twenty times.</summary>
     public static IReadOnlyList<Phase> Repeated(IReadOnlyList<TestProgram> programs, string servers, IReadOnlyList<string> names)
     {
+        string[] methods = [.. names.Select(name => name.Split('(')[0])];
         var parts =
-            from name in names.Select(name => name.Split('(')[0])
+            from name in methods
             from program in programs
             where
                 !name.StartsWith("Coordination.", StringComparison.Ordinal) || name.StartsWith(program.Name + ".", StringComparison.Ordinal)
@@ -106,7 +113,10 @@ internal static class Schedule
                             [.. part.SelectMany(name => new[] { "-method", $"*{name}*" })]
                         )),
                     ]
-                )),
+                )
+                {
+                    Expects = methods,
+                }),
         ];
     }
 

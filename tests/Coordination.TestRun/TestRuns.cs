@@ -5,17 +5,26 @@ namespace Coordination.TestRun;
 /// <summary>Goes through a schedule, phase by phase, and tells what comes of it.</summary>
 internal sealed class TestRuns(PartRun run)
 {
-    /// <summary>The folder of tests that failed and ran again.</summary>
+    /// <summary>How the folders begin of tests that failed and ran again; each has its own.</summary>
     public const string Repeated = "repeated";
 
     private readonly List<(Part Part, ProjectResult Result)> finished = [];
 
-    public async Task<Verdict> RunAsync(IEnumerable<Phase> phases)
+    /// <param name="phases">One after the other, until one lacks a test that it expects.</param>
+    /// <param name="secondChance">Whether a failed test may run again.</param>
+    public async Task<Verdict> RunAsync(IEnumerable<Phase> phases, bool secondChance)
     {
         foreach (var phase in phases)
+        {
+            var before = finished.Count;
             await RunAsync(phase);
-        return await RepeatAsync();
+            if (phase.MissingFrom(Results.Skip(before)) is { Count: > 0 } missing)
+                return new Verdict(Results, []) { Missing = missing };
+        }
+        return new Verdict(Results, secondChance ? await RepeatAsync() : []);
     }
+
+    private List<ProjectResult> Results => finished.ConvertAll(one => one.Result);
 
     private async Task RunAsync(Phase phase)
     {
@@ -51,20 +60,19 @@ internal sealed class TestRuns(PartRun run)
         }
     }
 
-    private async Task<Verdict> RepeatAsync()
+    private async Task<List<UnsteadyTest>> RepeatAsync()
     {
-        var results = finished.ConvertAll(one => one.Result);
         var unsteady = new List<UnsteadyTest>();
-        foreach (var (result, test) in Verdict.WorthRepeating(results))
+        foreach (var (index, (result, test)) in Verdict.WorthRepeating(Results).Index())
         {
             Say($"once more, alone: {test.Name}");
             var part = finished.Find(one => one.Result == result).Part;
-            var again = await run.RunAsync(part with { Folder = Repeated, Choice = ["-method", test.Method] });
+            var again = await run.RunAsync(part with { Folder = $"{Repeated}-{index + 1}", Choice = ["-method", test.Method] });
             Tell(again);
-            if (again.Passed > 0 && again.Failed == 0)
+            if (again.Clears(test))
                 unsteady.Add(new UnsteadyTest(result, test));
         }
-        return new Verdict(results, unsteady);
+        return unsteady;
     }
 
     private static void Tell(ProjectResult result)

@@ -10,9 +10,12 @@ internal sealed record Verdict(IReadOnlyList<ProjectResult> Results, IReadOnlyLi
     /// <summary>More than so many unsteady tests are no bad luck any more.</summary>
     private const int MostUnsteady = 3;
 
+    /// <summary>Programs and names of which a test was to run, and none did.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+
     public int Passed => Results.Sum(result => result.Passed) + Unsteady.Count;
 
-    public int Failed => Results.Sum(result => result.Failed) - Unsteady.Count;
+    public int Failed => Results.Sum(result => result.Failed) - Unsteady.Count + Missing.Count;
 
     public int Skipped => Results.Sum(result => result.Skipped);
 
@@ -29,6 +32,8 @@ internal sealed record Verdict(IReadOnlyList<ProjectResult> Results, IReadOnlyLi
             if (failed.Count > 0 || result.Trouble is not null)
                 yield return $"failed: {result.Name} ({result.Part}): {string.Join(", ", failed.DefaultIfEmpty(result.Trouble ?? ""))}";
         }
+        foreach (var name in Missing)
+            yield return $"failed: no test of {name} has run";
         yield return $"{Passed} passed, {Failed} failed, {Skipped} skipped";
     }
 
