@@ -30,6 +30,27 @@ internal sealed class MatrixRest(World world, TimeSpan patience)
             () => Suite.QueuesAreEmptyAsync(world, ct)
         );
 
+    /// <summary>
+    /// The released host does not know the timer <c>look</c>, and leaves it behind when it goes on with a run of today's. It would ring within four minutes. Here it rings
+    /// now, once every run has ended: the checker is to see what comes of that.
+    /// </summary>
+    /// <returns>How many there were.</returns>
+    public async Task<int> RingLeftLooksAsync(CancellationToken ct)
+    {
+        if (await UntilAsync("SELECT NOT EXISTS (SELECT 1 FROM coordination.run WHERE ended_at IS NULL)", ct) is null)
+        {
+            return 0;
+        }
+
+        await using var command = world.Store.CreateCommand(
+            """
+            UPDATE coordination.outbox SET due_at = now()
+            WHERE token IS NOT NULL AND handed_over_at IS NULL AND position('"kind":"look"'::bytea IN body) > 0
+            """
+        );
+        return await command.ExecuteNonQueryAsync(ct);
+    }
+
     private async Task<TimeSpan?> UntilAsync(string sql, CancellationToken ct, Func<Task<bool>>? also = null)
     {
         var clock = Stopwatch.StartNew();

@@ -70,6 +70,11 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         var rest = new MatrixRest(world, settings.Patience);
         var stuck = await rest.ParkedAsync(ct) is null;
         var doubts = await AnswerAsync(new Doubts(world, sink), fleet, ct);
+        if (settings.Earlier is not null)
+        {
+            tell($"{await rest.RingLeftLooksAsync(ct)} timers that the earlier version does not know were left, and ring now");
+        }
+
         var settled = await rest.EndedAsync(ct);
         tell($"{doubts.Count} effects were in doubt; {(settled is null ? "it does not come to rest" : "all is at rest")}");
 
