@@ -38,7 +38,10 @@ internal static class HealthCommand
                 }
                 catch (HttpRequestException exception)
                 {
-                    throw new CommandFailure(ExitCode.Unreachable, $"No host answers at {address}: {exception.Message}");
+                    throw new CommandFailure(
+                        ExitCode.Unreachable,
+                        $"No host answers at {address}: {exception.Message}. --url names another address."
+                    );
                 }
             }
         );

@@ -364,7 +364,10 @@ public sealed class RunDriver
             if (saga.BusinessScope is { } scope)
                 store.ReleaseScope(work, saga.Tenant, saga.Requester, scope, saga.CorrelationId);
             saga.Outputs = RunMail.OutputsOf(decision.Actions);
-            logger.RunEnded(next.RunId, RunJson.NameOf(next.Status), next.Reason, next.FailedStep);
+            if (next.Reason is { } reason)
+                logger.RunEnded(next.RunId, RunJson.NameOf(next.Status), reason, next.FailedStep ?? "");
+            else
+                logger.RunEnded(next.RunId, RunJson.NameOf(next.Status));
         }
         else if (before is null && next.IsTerminal)
         {

@@ -8,7 +8,11 @@ internal static partial class RunLog
     public static partial void RunStarted(this ILogger logger, Guid runId, string plan, int steps);
 
     [LoggerMessage(4102, LogLevel.Information, "Run {RunId} ended {Status} {Reason} {FailedStep}")]
-    public static partial void RunEnded(this ILogger logger, Guid runId, string status, string? reason, string? failedStep);
+    public static partial void RunEnded(this ILogger logger, Guid runId, string status, string reason, string failedStep);
+
+    /// <summary>The same event for a run that has no reason to give.</summary>
+    [LoggerMessage(4102, LogLevel.Information, "Run {RunId} ended {Status}")]
+    public static partial void RunEnded(this ILogger logger, Guid runId, string status);
 
     [LoggerMessage(4103, LogLevel.Warning, "Run {RunId} was refused, {Reason}: {Problems} problem(s), the first: {First}")]
     public static partial void RunRefused(this ILogger logger, Guid runId, string reason, int problems, string first);
