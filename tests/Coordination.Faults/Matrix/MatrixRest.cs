@@ -31,24 +31,31 @@ internal sealed class MatrixRest(World world, TimeSpan patience)
         );
 
     /// <summary>
-    /// The released host does not know the timer <c>look</c>, and leaves it behind when it goes on with a run of today's. It would ring within four minutes. Here it rings
-    /// now, once every run has ended: the checker is to see what comes of that.
+    /// The released host leaves two kinds of today's timers behind: <c>look</c>, which it does not know, and those that it has handled, whose rows today's host removes. They
+    /// would ring every few minutes until today's host takes them. Here they ring at once, when every run has ended: the checker is to see what comes of that.
     /// </summary>
     /// <returns>How many there were.</returns>
-    public async Task<int> RingLeftLooksAsync(CancellationToken ct)
+    public async Task<int> RingLeftTimersAsync(CancellationToken ct)
     {
-        if (await UntilAsync("SELECT NOT EXISTS (SELECT 1 FROM coordination.run WHERE ended_at IS NULL)", ct) is null)
-        {
-            return 0;
-        }
-
-        await using var command = world.Store.CreateCommand(
-            """
-            UPDATE coordination.outbox SET due_at = now()
-            WHERE token IS NOT NULL AND handed_over_at IS NULL AND position('"kind":"look"'::bytea IN body) > 0
-            """
+        int? left = null;
+        await UntilAsync(
+            "SELECT NOT EXISTS (SELECT 1 FROM coordination.run WHERE ended_at IS NULL)",
+            ct,
+            async () =>
+            {
+                await using var command = world.Store.CreateCommand(
+                    """
+                    UPDATE coordination.outbox o SET due_at = least(due_at, now())
+                    WHERE token IS NOT NULL
+                      AND (position('"kind":"look"'::bytea IN body) > 0 OR EXISTS (SELECT 1 FROM coordination.inbox i WHERE i.message_id = o.message_id))
+                    """
+                );
+                var rung = await command.ExecuteNonQueryAsync(ct);
+                left ??= rung;
+                return rung == 0;
+            }
         );
-        return await command.ExecuteNonQueryAsync(ct);
+        return left ?? 0;
     }
 
     private async Task<TimeSpan?> UntilAsync(string sql, CancellationToken ct, Func<Task<bool>>? also = null)

@@ -72,7 +72,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         var doubts = await AnswerAsync(new Doubts(world, sink), fleet, ct);
         if (settings.Earlier is not null)
         {
-            tell($"{await rest.RingLeftLooksAsync(ct)} timers that the earlier version does not know were left, and ring now");
+            tell($"{await rest.RingLeftTimersAsync(ct)} timers that the earlier version had left have rung");
         }
 
         var settled = await rest.EndedAsync(ct);
