@@ -38,7 +38,7 @@ public sealed class Units_of_work_on_one_row
     [Trait("req", "OBX-02")]
     public async Task What_one_fails_to_commit_is_in_none_behind_it()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         var commits = Together(
@@ -71,7 +71,7 @@ public sealed class Units_of_work_on_one_row
     [Trait("req", "OBX-02")]
     public async Task A_copy_of_a_message_in_the_chain_has_no_effect_and_those_behind_it_come_again()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         var key = new InboxKey(Guid.NewGuid(), Guid.NewGuid());
@@ -86,7 +86,7 @@ public sealed class Units_of_work_on_one_row
     [Fact]
     public async Task One_that_gives_up_before_its_commit_leaves_the_row_as_it_found_it()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         var commits = Together(
@@ -111,7 +111,7 @@ public sealed class Units_of_work_on_one_row
     [Trait("req", "OBX-07")]
     public async Task A_timer_that_one_stores_is_cancelled_by_the_next()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         var token = Guid.NewGuid();
@@ -141,7 +141,7 @@ public sealed class Units_of_work_on_one_row
     [Fact]
     public async Task A_row_that_one_removes_is_not_there_for_the_next()
     {
-        await using var store = await PostgresStores.StartAsync(null);
+        await using var store = await PostgresStores.WithStoppedClockAsync();
         var rows = await CountedRows.MakeAsync(store);
         var id = await rows.AddAsync();
         var found = new List<bool>();
