@@ -104,7 +104,25 @@ internal sealed class Desk : IAsyncDisposable
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
         var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
-        return (await OpenAsync(broker.ToString(), database, configure, outbox), broker);
+        var desk = await OpenAsync(broker.ToString(), database, configure, outbox);
+        try
+        {
+            // A program starts even where a slow broker has not made its queue yet, and tries again: a letter would find no route until then.
+            await Eventually.Until(() => IsConsumedAsync(broker, ct), Soon, "the endpoint to receive", ct);
+            return (desk, broker);
+        }
+        catch
+        {
+            await desk.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task<bool> IsConsumedAsync(Uri broker, CancellationToken ct)
+    {
+        await using var connection = await new RabbitMQ.Client.ConnectionFactory { Uri = broker }.CreateConnectionAsync(ct);
+        await using var channel = await connection.CreateChannelAsync(cancellationToken: ct);
+        return await channel.ConsumerCountAsync(Endpoint, ct) > 0;
     }
 
     /// <summary>A message of the product to an endpoint.</summary>
