@@ -5,9 +5,30 @@ namespace Coordination.Testing;
 /// <summary>A server in a container. The container's disk is kept until it is disposed, so a stop and a start keep the data.</summary>
 internal sealed class ContainerNode(IContainer container) : IServerNode
 {
+    private const int Tries = 5;
+
     public string Id => container.Id;
 
-    public Task StartAsync(CancellationToken ct) => container.StartAsync(ct);
+    /// <summary>
+    /// While the engine removes the servers of the run before, it can take minutes to make a container. Testcontainers waits 100 seconds for an answer and has no
+    /// setting for that, so the engine is asked again. What it still makes of an earlier request goes with the resource reaper.
+    /// </summary>
+    public async Task StartAsync(CancellationToken ct)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                await container.StartAsync(ct);
+                return;
+            }
+            catch (TaskCanceledException late) when (late.InnerException is HttpRequestException && !ct.IsCancellationRequested)
+            {
+                if (tries == Tries)
+                    throw new TimeoutException($"The Docker engine was asked {Tries} times to start a container and did not answer.", late);
+            }
+        }
+    }
 
     public Task StopAsync(CancellationToken ct) => container.StopAsync(ct);
 
