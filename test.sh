@@ -25,8 +25,8 @@ Broker and database tests run on real servers:
                     ballots     1,000 hosts of ballots killed
                     broker      a broker that is away for ten minutes
                     step        a step of five minutes
-                    properties  30,000 random courses of runs and ballots
-                    simulation  20,000 simulated courses of events
+                    properties  30,000 random courses of runs and ballots, 3,000 replays of records
+                    simulation  20,000 simulated courses of events, or as many as fifty minutes allow
                     versions    processes of the released version beside today's
                     day         workers away, too few and of two versions
                     compose     the manual's commands that need Docker Compose or minutes

@@ -7,7 +7,7 @@ namespace Coordination.Simulation.Tests;
 /// <summary>Seeds run in a process of their own, whose thread pool has one thread.</summary>
 internal static partial class SimulationProcess
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(55);
 
     public static async Task<SimulationReport> RunAsync(params string[] arguments)
     {

@@ -19,8 +19,8 @@ public sealed class When_everything_fails
     [Trait("req", "OBX-01"), Trait("req", "OBX-02")]
     public async Task No_seed_breaks_an_invariant()
     {
-        // Two processes, one for each half; the short form ends after twenty seconds however slow the machine is.
-        var limit = Environment.GetEnvironmentVariable("SIMULATION_SEEDS") is null ? "20" : "100000";
+        // Two processes, one for each half; however slow the machine is, the short form ends after twenty seconds and the long one after fifty minutes.
+        var limit = Environment.GetEnvironmentVariable("SIMULATION_SEEDS") is null ? "20" : "3000";
         var half = First + (Seeds / 2);
         var reports = await Task.WhenAll(
             SimulationProcess.RunAsync("--seeds", $"{First}-{half - 1}", "--seconds", limit),

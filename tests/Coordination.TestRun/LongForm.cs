@@ -39,11 +39,21 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_LONG_STEP_SECONDS", "300"),
         },
-        new("properties", "30,000 random courses of runs and ballots", "Coordination.Sagas.Tests", Part.Where("kind=counterexample"))
+        new(
+            "properties",
+            "30,000 random courses of runs and ballots, 3,000 replays of records",
+            "Coordination.Sagas.Tests",
+            Part.Where("kind=counterexample")
+        )
         {
             Environment = With("COORDINATION_PROPERTY_ITERATIONS", "30000"),
         },
-        new("simulation", "20,000 simulated courses of events", "Coordination.Simulation.Tests", ["-class", "*.When_everything_fails"])
+        new(
+            "simulation",
+            "20,000 simulated courses of events, or as many as fifty minutes allow",
+            "Coordination.Simulation.Tests",
+            ["-class", "*.When_everything_fails"]
+        )
         {
             Environment = With("SIMULATION_SEEDS", "20000"),
         },

@@ -10,7 +10,7 @@ namespace Coordination.Sagas.Tests.Runs;
 [Trait("kind", "counterexample")]
 public sealed class RunPropertyTests
 {
-    // Thirty thousand took three minutes on two cores; the short figure is for every day.
+    // A run takes 30 ms; the short figure is for every day.
     internal static readonly int Iterations = int.TryParse(
         Environment.GetEnvironmentVariable("COORDINATION_PROPERTY_ITERATIONS"),
         out var wanted
