@@ -11,7 +11,7 @@ internal sealed class ContainerNode(IContainer container) : IServerNode
 
     /// <summary>
     /// While the engine removes the servers of the run before, it can take minutes to make a container. Testcontainers waits 100 seconds for an answer and has no
-    /// setting for that, so the engine is asked again. What it still makes of an earlier request goes with the resource reaper.
+    /// setting for that, so the engine is asked again.
     /// </summary>
     public async Task StartAsync(CancellationToken ct)
     {

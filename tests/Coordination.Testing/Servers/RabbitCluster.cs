@@ -49,7 +49,7 @@ public sealed class RabbitCluster : IAsyncDisposable
         try
         {
             await peers.CreateAsync(ct);
-            await Task.WhenAll(members.Select(node => node.Container.StartAsync(ct)));
+            await Task.WhenAll(members.Select(node => new ContainerNode(node.Container).StartAsync(ct)));
             // First what costs the starting nodes nothing: each rabbitmqctl takes more than a second of a processor.
             await Task.WhenAll(Enumerable.Range(1, 3).Select(number => cluster.AnswersAsync(number, ct)));
             await Eventually.Until(
@@ -90,7 +90,7 @@ public sealed class RabbitCluster : IAsyncDisposable
     {
         // Tells Testcontainers that it is down.
         await nodes[number - 1].Container.StopAsync(ct);
-        await nodes[number - 1].Container.StartAsync(ct);
+        await new ContainerNode(nodes[number - 1].Container).StartAsync(ct);
         await AnswersAsync(number, ct);
     }
 
