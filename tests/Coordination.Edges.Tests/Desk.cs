@@ -28,7 +28,8 @@ internal sealed class Desk : IAsyncDisposable
         Action<CoordinationBuilder>? configure,
         Action<OutboxOptions>? outbox,
         TimeSpan? heartbeat,
-        string endpointName
+        string endpointName,
+        bool oneAtATime
     )
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
@@ -36,8 +37,16 @@ internal sealed class Desk : IAsyncDisposable
         builder.Services.AddCoordination(c =>
         {
             c.UseRabbitMq(broker, rabbit => rabbit.Heartbeat = heartbeat ?? rabbit.Heartbeat)
-                .UsePostgres(database, store => store.Grace = TimeSpan.FromSeconds(2))
-                .AddEndpoint(endpointName, (_, endpoint) => endpoint.Consumer(() => new Worker(this)));
+                .UsePostgres(database, store => store.Grace = TimeSpan.FromSeconds(2));
+            if (oneAtATime)
+            {
+                c.AddEndpoint(endpointName, Handle, concurrentMessageLimit: 1, prefetchCount: 32);
+            }
+            else
+            {
+                c.AddEndpoint(endpointName, Handle);
+            }
+
             configure?.Invoke(c);
         });
         builder.Services.Configure<OutboxOptions>(options =>
@@ -48,6 +57,8 @@ internal sealed class Desk : IAsyncDisposable
             outbox?.Invoke(options);
         });
         host = builder.Build();
+
+        void Handle(IBusRegistrationContext _, IReceiveEndpointConfigurator endpoint) => endpoint.Consumer(() => new Worker(this));
     }
 
     /// <summary>Everything the process logged.</summary>
@@ -73,10 +84,11 @@ internal sealed class Desk : IAsyncDisposable
         Action<CoordinationBuilder>? configure = null,
         Action<OutboxOptions>? outbox = null,
         TimeSpan? heartbeat = null,
-        string endpoint = Endpoint
+        string endpoint = Endpoint,
+        bool oneAtATime = false
     )
     {
-        var desk = new Desk(broker, database, configure, outbox, heartbeat, endpoint);
+        var desk = new Desk(broker, database, configure, outbox, heartbeat, endpoint, oneAtATime);
         try
         {
             await desk.Get<SchemaMigrator>().MigrateAsync();
@@ -118,7 +130,7 @@ internal sealed class Desk : IAsyncDisposable
         }
     }
 
-    private static async Task<bool> IsConsumedAsync(Uri broker, CancellationToken ct)
+    public static async Task<bool> IsConsumedAsync(Uri broker, CancellationToken ct)
     {
         await using var connection = await new RabbitMQ.Client.ConnectionFactory { Uri = broker }.CreateConnectionAsync(ct);
         await using var channel = await connection.CreateChannelAsync(cancellationToken: ct);

@@ -10,12 +10,6 @@ internal sealed class KnownExchanges(TimeProvider clock)
     private readonly HashSet<string> there = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> missing = new(StringComparer.Ordinal);
 
-    public void Forget()
-    {
-        there.Clear();
-        missing.Clear();
-    }
-
     public ValueTask<bool> IsThereAsync(IConnection connection, string exchange, CancellationToken cancellationToken) =>
         there.Contains(exchange) ? ValueTask.FromResult(true)
         : missing.TryGetValue(exchange, out var asked) && clock.GetElapsedTime(asked) < AskAgain ? ValueTask.FromResult(false)

@@ -9,6 +9,7 @@ internal sealed class PublishSession
     private readonly Lock gate = new();
     private readonly Queue<(ulong Sequence, Publishing Publishing)> unconfirmed = new();
     private ulong sequence;
+    private long answers;
     private bool ended;
 
     public PublishSession(IChannel channel)
@@ -18,12 +19,19 @@ internal sealed class PublishSession
         channel.BasicReturnAsync += (_, e) => Returned(e);
     }
 
-    public bool IsBlocked { get; private set; }
+    /// <summary>Confirms and refusals so far.</summary>
+    public long Answers => Interlocked.Read(ref answers);
 
-    public Task Blocked(bool blocked)
+    /// <summary>The broker owes an answer.</summary>
+    public bool IsOwed
     {
-        IsBlocked = blocked;
-        return Task.CompletedTask;
+        get
+        {
+            lock (gate)
+            {
+                return unconfirmed.Count > 0;
+            }
+        }
     }
 
     public void Register(Publishing publishing)
@@ -62,6 +70,7 @@ internal sealed class PublishSession
     private Task Answered(ulong tag, bool multiple, string? refusal)
     {
         Failpoint.Hit(Failpoints.Published);
+        Interlocked.Increment(ref answers);
         var answered = new List<Publishing>();
         lock (gate)
         {

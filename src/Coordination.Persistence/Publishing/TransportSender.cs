@@ -3,6 +3,7 @@ using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
@@ -54,7 +55,11 @@ internal sealed class TransportSender(
         bus = new BusSender(instance.BusControl, services.GetRequiredService<IUnitOfWorkFactory>().Dialect.IsEmbedded);
         if (instance.HostConfiguration is IRabbitMqHostConfiguration { Settings: { } settings })
         {
-            rabbit = new RabbitPublisher(settings.Username, clock);
+            rabbit = new RabbitPublisher(
+                settings.Username,
+                services.GetRequiredService<IOptions<OutboxOptions>>().Value.PublishTimeout,
+                clock
+            );
             var link = new RabbitLink(settings, "publishing", services.GetService<BrokerLogin>(), clock, logger);
             running = Task.Run(() => link.RunAsync(rabbit.RunAsync, stopping.Token), CancellationToken.None);
         }

@@ -47,7 +47,8 @@ internal sealed partial class RabbitLink(
             long? since = null;
             try
             {
-                await using var connection = await ConnectAsync(stopping).ConfigureAwait(false);
+                var connection = await ConnectAsync(stopping).ConfigureAwait(false);
+                await using var closing = new Closing(connection, clock);
                 login?.Succeeded();
                 using var lost = CancellationTokenSource.CreateLinkedTokenSource(ended ?? stopping);
                 connection.ConnectionShutdownAsync += (_, _) => lost.CancelAsync();
@@ -115,6 +116,15 @@ internal sealed partial class RabbitLink(
         error is BrokerUnreachableException { InnerException: { } inner }
             ? inner.GetBaseException().Message
             : $"{error.GetType().Name}: {error.GetBaseException().Message}";
+
+    /// <summary>The broker does not answer the closing of a connection with a channel that hangs, and the client gives up after 15 s: nobody waits for that.</summary>
+    private sealed class Closing(IConnection connection, TimeProvider clock) : IAsyncDisposable
+    {
+        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+        public async ValueTask DisposeAsync() =>
+            await connection.DisposeAsync().AsTask().WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     [LoggerMessage(3301, LogLevel.Warning, "The broker connection for {Purpose} to {Place} is lost; trying again ({Error})")]
     private partial void LogLost(string purpose, string place, string error);

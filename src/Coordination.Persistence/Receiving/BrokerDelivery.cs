@@ -22,7 +22,7 @@ internal sealed class BrokerDelivery(RabbitIntake intake, string endpoint, ulong
 
     public ulong Tag { get; } = tag;
 
-    public override bool IsCurrent => intake.IsOpen;
+    public override bool IsCurrent => intake is { IsOpen: true, ReturnsAll: false };
 
     public override bool IsUrgent => Properties.Priority >= RabbitPublisher.Urgent;
 

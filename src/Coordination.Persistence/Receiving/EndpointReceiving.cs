@@ -32,7 +32,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
     public bool IsConsuming => intake is { IsOpen: true, IsCancelled: false };
 
     /// <summary>Deliveries that still have to be settled with the broker.</summary>
-    public bool IsUnsettled => intake is { IsOpen: true, Unsettled: > 0 };
+    public bool IsUnsettled => intake is { IsOpen: true, ReturnsAll: false, Unsettled: > 0 };
 
     /// <summary>Consumes until it is stopped or the connection is lost.</summary>
     /// <param name="connection">An open connection.</param>
@@ -48,7 +48,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
             try
             {
                 await ConsumeAsync(connection, drained, stopping, lost).ConfigureAwait(false);
-                return;
+                continue;
             }
             catch (Exception error) when (error is not OutOfMemoryException && connection.IsOpen && !lost.IsCancellationRequested)
             {
@@ -77,6 +77,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         }
     }
 
+    /// <summary>On one channel, until it is stopped or the channel has to return what it delivered.</summary>
     private async Task ConsumeAsync(IConnection connection, Task drained, CancellationToken stopping, CancellationToken lost)
     {
         if (declares)
@@ -98,8 +99,12 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
                 throw new InvalidOperationException("The queue or its channel is gone.");
             }
 
-            await taking.StopAsync(lost).ConfigureAwait(false);
-            await drained.WaitAsync(lost).ConfigureAwait(false);
+            if (stopping.IsCancellationRequested)
+            {
+                await taking.StopAsync(lost).ConfigureAwait(false);
+                await drained.WaitAsync(lost).ConfigureAwait(false);
+            }
+
             // What is done is not acknowledged yet: the last acknowledgements are written before the channel closes.
             taking.Close();
             await acknowledging.WaitAsync(lost).ConfigureAwait(false);
@@ -118,11 +123,11 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         tried();
     }
 
-    /// <summary>True when it is time to stop, false when the channel or the queue is gone.</summary>
+    /// <summary>True when it is time to close the channel, false when the channel or the queue is gone.</summary>
     private async Task<bool> WatchAsync(RabbitIntake taking, Task acknowledging, CancellationToken stopping, CancellationToken lost)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, stopping);
-        while (!stopping.IsCancellationRequested)
+        while (!stopping.IsCancellationRequested && !taking.ReturnsAll)
         {
             lost.ThrowIfCancellationRequested();
             if (acknowledging.IsCompleted)

@@ -62,6 +62,9 @@ internal sealed partial class LocalEndpoint
     /// <summary>Messages that may be here, handled or waiting, from one source.</summary>
     public int Prefetch { get; }
 
+    /// <summary>It handles one message at a time, and all come by the broker: none may overtake one that goes back there.</summary>
+    public bool KeepsOrder { get; init; }
+
     public ReceiveEndpointContext Context => context;
 
     /// <summary>Messages that wait for their turn.</summary>
@@ -111,9 +114,17 @@ internal sealed partial class LocalEndpoint
             all = [.. urgent, .. waiting];
             urgent.Clear();
             waiting.Clear();
+            if (all.Count == 0)
+            {
+                return;
+            }
+
+            // They take a place until they are back: where there is only one, what arrives meanwhile does not begin before them.
+            started++;
         }
 
         all.ForEach(delivery => _ = delivery.Faulted(new OperationCanceledException()));
+        Ended();
     }
 
     /// <summary>Tells handlers that the process ends.</summary>

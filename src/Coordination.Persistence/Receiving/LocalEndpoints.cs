@@ -3,6 +3,7 @@ using MassTransit;
 using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
@@ -47,6 +48,7 @@ internal sealed class LocalEndpoints(IServiceProvider services)
         var logger = services.GetRequiredService<ILogger<LocalEndpoint>>();
         var host = services.GetRequiredService<IBusInstance>().HostConfiguration;
         var context = services.GetRequiredService<IBusRegistrationContext>();
+        var handsOver = services.GetRequiredService<IOptions<OutboxOptions>>().Value.HandOver;
         foreach (var contribution in services.GetServices<IEndpointContribution>())
         {
             if (endpoints.ContainsKey(contribution.Name))
@@ -98,7 +100,10 @@ internal sealed class LocalEndpoints(IServiceProvider services)
                 units,
                 services.GetRequiredService<TimeProvider>(),
                 logger
-            );
+            )
+            {
+                KeepsOrder = contribution.ConcurrentMessageLimit == 1 && !handsOver,
+            };
         }
     }
 }

@@ -17,6 +17,7 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     );
     private volatile bool open = true;
     private volatile bool cancelled;
+    private volatile bool returnsAll;
 
     private RabbitIntake(IChannel channel, LocalEndpoint endpoint)
         : base(channel)
@@ -30,6 +31,12 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
 
     /// <summary>The broker ended the subscription, for example because the queue was deleted.</summary>
     public bool IsCancelled => cancelled;
+
+    /// <summary>
+    /// An endpoint that keeps order has given a message back. No later one of this channel begins, and closing the channel returns them all in their order. The
+    /// broker would put what is returned singly behind what was returned before, and deliver newer messages meanwhile.
+    /// </summary>
+    public bool ReturnsAll => returnsAll;
 
     /// <summary>Deliveries not settled with the broker.</summary>
     public int Unsettled
@@ -52,10 +59,17 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
         return intake;
     }
 
-    /// <summary>Ends the subscription; what is here already goes on.</summary>
+    /// <summary>
+    /// Ends the subscription; what is here already goes on. Where order is kept it ends with the channel: the broker returns what is on its way to an ended
+    /// subscription at once, ahead of the older messages here.
+    /// </summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (IsOpen && ConsumerTags.Length > 0)
+        if (endpoint.KeepsOrder)
+        {
+            returnsAll = true;
+        }
+        else if (IsOpen && ConsumerTags.Length > 0)
         {
             await Channel.BasicCancelAsync(ConsumerTags[0], cancellationToken: cancellationToken);
         }
@@ -71,7 +85,17 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
         signals.Writer.TryWrite(null);
     }
 
-    public void Return(ulong tag) => signals.Writer.TryWrite(tag);
+    public void Return(ulong tag)
+    {
+        if (endpoint.KeepsOrder)
+        {
+            returnsAll = true;
+        }
+        else
+        {
+            signals.Writer.TryWrite(tag);
+        }
+    }
 
     /// <summary>Sends acknowledgements until the channel ends.</summary>
     public async Task AcknowledgeAsync(CancellationToken cancellationToken)

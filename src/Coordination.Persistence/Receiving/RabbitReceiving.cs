@@ -24,6 +24,9 @@ internal sealed partial class RabbitReceiving(
 ) : IHostedService, IDisposable
 {
     private static readonly TimeSpan LongestDrain = TimeSpan.FromSeconds(20);
+
+    /// <summary>For the last acknowledgements. An endpoint whose queue does not answer would wait for longer than a process has to stop.</summary>
+    private static readonly TimeSpan LongestClose = TimeSpan.FromSeconds(3);
     private readonly CancellationTokenSource stopping = new();
     private readonly CancellationTokenSource ended = new();
     private Task running = Task.CompletedTask;
@@ -107,7 +110,14 @@ internal sealed partial class RabbitReceiving(
         }
 
         drained.TrySetResult();
-        await all.ConfigureAwait(false);
+        // A lost connection is made anew only when no endpoint works on it any more.
+        await all.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(all, Task.Delay(LongestClose, clock, ended.Token)).ConfigureAwait(false);
+        if (all.IsCompleted)
+        {
+            await all.ConfigureAwait(false);
+        }
+
         await ended.CancelAsync().ConfigureAwait(false);
     }
 
