@@ -130,7 +130,9 @@ internal sealed class StoredPostgres : StoredDatabase
         // The dump sets the session's search path: a pool must not see it again.
         await using var connection = new NpgsqlConnection(database + ";Pooling=false");
         await connection.OpenAsync();
-        await connection.ExecuteAsync(Encoding.UTF8.GetString(StoredFiles.Unpack("postgres.sql.gz")));
+        var dump = Encoding.UTF8.GetString(StoredFiles.Unpack("postgres.sql.gz"));
+        // A setting that pg_dump 17 writes and older servers do not know.
+        await connection.ExecuteAsync(dump.Replace("SET transaction_timeout = 0;", "", StringComparison.Ordinal));
         return database;
     }
 

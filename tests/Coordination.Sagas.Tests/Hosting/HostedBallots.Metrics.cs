@@ -22,6 +22,11 @@ public abstract partial class HostedBallots
         await host.UntilAsync(disputed.BallotId, "people");
         await host.SendAsync(disputed.BallotId, Answer(disputed.BallotId, "ada", "review"));
         var answered = await ReportAsync(disputed.BallotId, "review");
+        await Eventually.Until(
+            () => measured.Counts.Any(count => count.StartsWith("judged", StringComparison.Ordinal)),
+            Patience,
+            "the first report to be counted"
+        );
         // An outcome counts once: what a second report did shows by the time the other ballots are over.
         await ReportAsync(disputed.BallotId, "refund");
 

@@ -225,7 +225,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             return VoteAnswer.For("refund", rationale: $"{text} {stock}");
         }
 
-        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = TimeSpan.FromSeconds(1));
+        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = TimeSpan.FromMinutes(1));
         var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var asked = new TaskCompletionSource();
         dead.Script.Vote = async (_, context, _) =>
@@ -237,7 +237,10 @@ public abstract partial class VoterContract : IAsyncLifetime
         };
         await dead.DeliverAsync(VoteOrder.From(request));
         await asked.Task.WaitAsync(WorkerNode.Patience, Token);
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = TimeSpan.FromSeconds(1));
+        // Its lease ends now: a short one would end on a busy machine before the model has answered.
+        var sql = dead.Units.Dialect;
+        await dead.Units.ExecuteAsync(new Statement($"UPDATE {sql.Table("step_claim")} SET expires_at = {sql.Now}"), Token);
+        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = TimeSpan.FromMinutes(1));
         heir.Script.Vote = (_, context, _) => AnswerAsync(context);
         await heir.StartAsync();
         (await VoteOfAsync(heir, request)).Rationale.ShouldBe("ok 1");
