@@ -6,17 +6,19 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 
 usage() {
     cat <<'TEXT'
-usage: bench/embedded.sh [--rounds N] [--beside COMMIT]
+usage: bench/embedded.sh [--rounds N] [--beside COMMIT] [--ahead]
 
   --rounds N        the medians are of so many; 5
   --beside COMMIT   also builds the sample of that commit, and runs both in turn
+  --ahead           also publishes this tree's sample compiled ahead of time, as the image has it
 TEXT
 }
 
-rounds=5 beside=
+rounds=5 beside= ahead=no
 while [ $# -gt 0 ]; do
     if [[ $1 == --rounds && ${2:-} =~ ^[1-9][0-9]*$ ]]; then rounds=$2
     elif [[ $1 == --beside && -n ${2:-} ]]; then beside=$(git -C "$root" rev-parse --verify --short "$2^{commit}")
+    elif [[ $1 == --ahead ]]; then ahead=yes; shift; continue
     elif [[ $1 == --help ]]; then usage; exit 0
     else usage >&2; exit 2
     fi
@@ -31,16 +33,28 @@ if [ -n "$beside" ]; then
     git -C "$work/other" checkout -q --detach "$beside"
     names+=("$beside") trees+=("$work/other")
 fi
-for tree in "${trees[@]}"; do dotnet build "$tree/samples/TicketTriage" -c Release -p:SkipWeb=true --nologo -v quiet >&2; done
+programs=()
+for tree in "${trees[@]}"; do
+    dotnet build "$tree/samples/TicketTriage" -c Release -p:SkipWeb=true --nologo -v quiet >&2
+    programs+=("$tree/artifacts/bin/TicketTriage/release/TicketTriage")
+done
+if [ $ahead = yes ]; then
+    # In a copy: a restore for one architecture rewrites the lock files.
+    mkdir "$work/copy"
+    git -C "$root" ls-files -z --cached --others --exclude-standard | tar -C "$root" --null -T - --ignore-failed-read -c | tar -C "$work/copy" -x
+    dotnet publish "$work/copy/samples/TicketTriage" -c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true \
+        -p:SkipWeb=true -o "$work/ahead" --nologo -v quiet >&2
+    names+=("this tree, compiled ahead of time") programs+=("$work/ahead/TicketTriage")
+fi
 cp "$root/samples/TicketTriage/tickets.jsonl" "$work/all.jsonl"
 head -1 "$work/all.jsonl" >"$work/one.jsonl"
 
 TIMEFORMAT='%R %U %S'
 for ((round = 0; round < rounds; round++)); do
     for tickets in all one; do
-        for i in "${!trees[@]}"; do
+        for i in "${!programs[@]}"; do
             rm -rf "$work/data"
-            sample=("${trees[i]}/artifacts/bin/TicketTriage/release/TicketTriage" --data "$work/data" --tickets "$work/$tickets.jsonl")
+            sample=("${programs[i]}" --data "$work/data" --tickets "$work/$tickets.jsonl")
             # The sample fails where a run has not ended, or an effect has happened twice.
             { time "${sample[@]}" >"$work/log" 2>&1; } 2>>"$work/$tickets-$i" || { cat "$work/log" >&2; exit 1; }
         done
@@ -51,7 +65,7 @@ median() { sort -n | awk '{ all[NR] = $1 } END { printf "%.1f", (all[int((NR + 1
 echo '| build | tickets | seconds | processor seconds |'
 echo '|---|---:|---:|---:|'
 for tickets in all one; do
-    for i in "${!trees[@]}"; do
+    for i in "${!programs[@]}"; do
         times=$work/$tickets-$i
         echo "| ${names[i]} | $(grep -c . "$work/$tickets.jsonl") | $(median <"$times") | $(awk '{ print $2 + $3 }' "$times" | median) |"
     done

@@ -1,11 +1,11 @@
 using System.Data.Common;
-using Microsoft.Data.Sqlite;
 
 namespace Coordination.Persistence;
 
 /// <summary>Makes units of work on SQLite and runs single statements: writes through the one writer, reads beside it.</summary>
 internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter writer, CommitAnnouncer announcer, TimeProvider clock)
-    : IUnitOfWorkFactory
+    : IUnitOfWorkFactory,
+        IDisposable
 {
     private readonly Burst burst = new([], clock);
 
@@ -13,35 +13,40 @@ internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter write
 
     public SqliteWriter Writer => writer;
 
+    public SqliteReaders Readers { get; } = new(options);
+
+    /// <summary>Rows that a unit of work has read beside the writer, in order to change them.</summary>
+    public KeyedGate Rows { get; } = new();
+
     public SqlDialect Dialect { get; } = new SqliteDialect();
 
     /// <summary>What an insertion says of its row.</summary>
     public string Returning { get; } = InsertedRow.Returning(new SqliteDialect());
 
-    public IUnitOfWork Create(InboxKey? inbox = null, bool alone = false) => new SqliteUnitOfWork(this, inbox);
+    public IUnitOfWork Create(InboxKey? inbox = null, bool alone = false) => new SqliteUnitOfWork(this, inbox, alone);
 
     /// <summary>One writer: each has its turn. Nothing is gathered, but a piece that blocks its thread holds up nobody here either.</summary>
     public void Together<T>(IReadOnlyList<T> items, Action<T> start) => burst.Run(items, start);
 
-    public async Task<IReadOnlyList<T>> QueryAsync<T>(
+    public Task<IReadOnlyList<T>> QueryAsync<T>(
         Statement statement,
         Func<DbDataReader, T> read,
         CancellationToken cancellationToken = default
     )
     {
-        await using var connection = new SqliteConnection(options.ConnectionString);
-        await connection.OpenAsync(cancellationToken);
-        await using var command = connection.CreateCommand();
-        command.CommandText = statement.Text;
-        statement.Bind(command);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var rows = new List<T>();
-        while (await reader.ReadAsync(cancellationToken))
+        if (cancellationToken.IsCancellationRequested)
         {
-            rows.Add(read(reader));
+            return Task.FromCanceled<IReadOnlyList<T>>(cancellationToken);
         }
 
-        return rows;
+        try
+        {
+            return Task.FromResult<IReadOnlyList<T>>(Readers.Query(statement, read));
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return Task.FromException<IReadOnlyList<T>>(error);
+        }
     }
 
     public async Task<int> ExecuteAsync(Statement statement, CancellationToken cancellationToken = default)
@@ -68,4 +73,6 @@ internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter write
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older) =>
         announcer.Announce(changes, ids, older);
+
+    public void Dispose() => Readers.Dispose();
 }

@@ -3,8 +3,11 @@ using Microsoft.Data.Sqlite;
 
 namespace Coordination.Persistence;
 
-/// <summary>A turn of the one writer, from the first read or write until everything is written. Never hold it while something slow runs.</summary>
-internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUnitOfWork
+/// <summary>
+/// A turn of the one writer, from the first query until everything is written. Never hold it while something slow runs. A row that is loaded by its key
+/// takes no turn: it is read beside the writer, nobody else of this process loads it meanwhile, and its version is checked by the commit.
+/// </summary>
+internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool alone) : IUnitOfWork
 {
     private readonly PendingChanges changes = new();
     private SqliteTransaction? transaction;
@@ -13,6 +16,9 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
     /// <summary>Null until the inbox row was tried; then whether the message is new.</summary>
     private bool? isNew = inbox is null ? true : null;
 
+    /// <summary>The row that was read beside the writer.</summary>
+    private (object Table, Guid Id)? held;
+
     public SqlDialect Dialect => store.Dialect;
 
     public bool IsDuplicate => isNew == false;
@@ -20,8 +26,16 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
     public async ValueTask<T?> LoadAsync<T>(KeyedRead<T> read, Guid id, CancellationToken cancellationToken = default)
         where T : class
     {
-        var rows = await QueryAsync(new Statement(read.Locked, ("id", id, ColumnKind.Uuid)), read.Read, cancellationToken);
-        return rows.Count == 0 ? null : rows[0];
+        phase.Usable();
+        var query = new Statement(read.Locked, ("id", id, ColumnKind.Uuid));
+        if (alone || phase is not UnitOfWorkPhase.Idle || held is not null)
+        {
+            return await QueryAsync(query, read.Read, cancellationToken) is [var locked, ..] ? locked : null;
+        }
+
+        await EnterRowAsync(read, id, cancellationToken);
+        held = (read, id);
+        return store.Readers.Query(query, read.Read) is [var row, ..] ? row : null;
     }
 
     public async ValueTask<bool> BeginAsync(CancellationToken cancellationToken = default)
@@ -54,7 +68,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
         }
     }
 
-    /// <summary>One writer at a time reads what it changes: nothing can be handed on.</summary>
+    /// <summary>The next one reads the row: that takes no round trip here.</summary>
     public void HandOn<T>(KeyedRead<T> read, Guid id, T? row)
         where T : class => phase.Usable();
 
@@ -94,6 +108,60 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         phase.Usable();
+        try
+        {
+            await StoreAsync(cancellationToken);
+        }
+        finally
+        {
+            LeaveRow();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            if (phase is UnitOfWorkPhase.Idle or UnitOfWorkPhase.Open)
+            {
+                await CloseAsync();
+            }
+        }
+        finally
+        {
+            LeaveRow();
+        }
+    }
+
+    private async ValueTask EnterRowAsync(object table, Guid id, CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(store.Options.LockTimeout);
+        try
+        {
+            await store.Rows.EnterAsync(table, id, this, patience.Token);
+        }
+        catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new TimeoutException(
+                $"No turn to change row {id} within SqliteStoreOptions.LockTimeout ({store.Options.LockTimeout}). "
+                    + "A unit of work that has loaded it is held open for too long.",
+                late
+            );
+        }
+    }
+
+    private void LeaveRow()
+    {
+        if (held is var (table, id))
+        {
+            held = null;
+            store.Rows.Exit(table, id, this);
+        }
+    }
+
+    private async Task StoreAsync(CancellationToken cancellationToken)
+    {
         if (phase is UnitOfWorkPhase.Idle && isNew == true && !changes.Any)
         {
             phase = UnitOfWorkPhase.Done;
@@ -101,10 +169,13 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
             return;
         }
 
-        await OpenAsync(cancellationToken);
         var (ids, older) = (new List<long>(), new List<long>());
         try
         {
+            // Before the turn, where it has not begun.
+            List<Statement> timers = [.. changes.Timers.Select(timer => SqliteOutbox.Insert(timer, TimeSpan.Zero))];
+            List<Statement> messages = [.. changes.Messages.Select(message => SqliteOutbox.Insert(message, store.Options.Grace))];
+            await OpenAsync(cancellationToken);
             if (Settlement.Of(Dialect, inbox) is { } settlement)
             {
                 Run(settlement);
@@ -117,7 +188,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
 
             if (isNew == true)
             {
-                Write(ids, older);
+                Write(timers, messages, ids, older);
             }
         }
         catch
@@ -135,9 +206,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
         }
     }
 
-    public ValueTask DisposeAsync() => phase is UnitOfWorkPhase.Idle or UnitOfWorkPhase.Open ? CloseAsync() : ValueTask.CompletedTask;
-
-    private void Write(List<long> ids, List<long> older)
+    private void Write(List<Statement> timers, List<Statement> messages, List<long> ids, List<long> older)
     {
         foreach (var statement in changes.Statements)
         {
@@ -168,14 +237,14 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox) : IUn
         }
 
         older.Sort();
-        foreach (var timer in changes.Timers)
+        foreach (var timer in timers)
         {
-            Read(SqliteOutbox.Insert(timer, TimeSpan.Zero), reader => reader.GetInt64(0));
+            Read(timer, reader => reader.GetInt64(0));
         }
 
-        foreach (var message in changes.Messages)
+        foreach (var message in messages)
         {
-            ids.AddRange(Read(SqliteOutbox.Insert(message, store.Options.Grace), reader => reader.GetInt64(0)));
+            ids.AddRange(Read(message, reader => reader.GetInt64(0)));
         }
     }
 

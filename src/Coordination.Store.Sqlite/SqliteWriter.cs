@@ -9,7 +9,6 @@ namespace Coordination.Persistence;
 /// </summary>
 internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider clock) : IDisposable
 {
-    private const int CommandLimit = 200;
     private const int CacheKibibytes = 16 * 1024;
 
     /// <summary>How long SQLite itself waits for another process. Its client asks again until <see cref="SqliteStoreOptions.LockTimeout"/> is over.</summary>
@@ -18,12 +17,11 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     /// <summary>A unit of work that is still open so long after the store's end was forgotten.</summary>
     private static readonly TimeSpan LastTurn = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim turn = new(1, 1);
-    private readonly Dictionary<string, SqliteCommand> commands = new(StringComparer.Ordinal);
     private static readonly Statement BeginPart = new("SAVEPOINT part");
     private static readonly Statement EndPart = new("RELEASE part");
     private static readonly Statement UndoPart = new("ROLLBACK TO part");
     private readonly Burst burst = new([], clock);
-    private SqliteConnection? connection;
+    private PreparedCommands? commands;
     private bool closed;
 
     /// <summary>The transaction under way. Whoever has the turn may touch it.</summary>
@@ -60,8 +58,8 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
 
         try
         {
-            connection ??= Open();
-            shared ??= new SharedCommit(connection.BeginTransaction(deferred: false));
+            commands ??= new PreparedCommands(Open());
+            shared ??= new SharedCommit(commands.Connection.BeginTransaction(deferred: false));
             Command(BeginPart, shared.Transaction).ExecuteNonQuery();
             return shared.Transaction;
         }
@@ -186,24 +184,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     }
 
     /// <summary>A command for the open transaction; prepared once per text. Valid until the next call.</summary>
-    public SqliteCommand Command(Statement statement, SqliteTransaction transaction)
-    {
-        if (!commands.TryGetValue(statement.Text, out var command))
-        {
-            if (commands.Count >= CommandLimit)
-            {
-                DropCommands();
-            }
-
-            command = connection!.CreateCommand();
-            command.CommandText = statement.Text;
-            commands.Add(statement.Text, command);
-        }
-
-        command.Transaction = transaction;
-        statement.Bind(command);
-        return command;
-    }
+    public SqliteCommand Command(Statement statement, SqliteTransaction transaction) => commands!.For(statement, transaction);
 
     /// <summary>Whoever is writing may finish: a connection is for one thread at a time. Whoever still waits for a turn is refused.</summary>
     public void Dispose()
@@ -246,27 +227,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
 
     private void Discard()
     {
-        DropCommands();
-        try
-        {
-            connection?.Dispose();
-        }
-        catch (SqliteException)
-        {
-            // The transaction it would roll back has ended by itself; now there is none.
-            connection?.Dispose();
-        }
-
-        connection = null;
-    }
-
-    private void DropCommands()
-    {
-        foreach (var command in commands.Values)
-        {
-            command.Dispose();
-        }
-
-        commands.Clear();
+        commands?.Dispose();
+        commands = null;
     }
 }

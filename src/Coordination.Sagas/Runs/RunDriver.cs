@@ -22,6 +22,7 @@ public sealed class RunDriver
     private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(300);
 
+    private readonly RecentPlans plans = new();
     private readonly RunLimits limits;
     private readonly RunStore store;
     private readonly RunMail mail;
@@ -180,7 +181,7 @@ public sealed class RunDriver
             // A run of another tenant is none of the sender's business: to it, there is no such run.
             throw UnknownRun(context.Message);
         }
-        var before = saga.Load();
+        var before = saga.Load(plans);
         if (TeamOf(context) is { } team && Watchers.Refusal(team, before, saga.WatchedBy, context.Message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
         var known = await ContextAsync(work, context);

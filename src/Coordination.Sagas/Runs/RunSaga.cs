@@ -75,14 +75,14 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
-    internal RunState Load()
+    internal RunState Load(RecentPlans? plans = null)
     {
         var contents = Content is null ? [] : JsonSerializer.Deserialize(Content, RunJson.Default.DictionaryStringStepContent)!;
         var steps = JsonSerializer.Deserialize(Steps, RunJson.Default.ImmutableArrayStepState);
         return new RunState
         {
             RunId = CorrelationId,
-            Plan = JsonSerializer.Deserialize(Plan, RunJson.Default.RunPlan)!,
+            Plan = plans?.Of(CorrelationId, Plan) ?? RecentPlans.Read(Plan),
             PlanHash = PlanHash,
             Requester = Requester,
             Status = Enum.Parse<RunStatus>(Status),

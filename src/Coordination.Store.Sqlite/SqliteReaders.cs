@@ -1,0 +1,82 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+
+namespace Coordination.Persistence;
+
+/// <summary>Reads what is committed, beside the writer. A few connections stay open with their commands: preparing a query costs more than running it.</summary>
+internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
+{
+    private const int MostIdle = 4;
+    private readonly Lock gate = new();
+    private readonly Stack<PreparedCommands> idle = new();
+    private bool closed;
+
+    public List<T> Query<T>(Statement statement, Func<DbDataReader, T> read)
+    {
+        var commands = Take() ?? Open();
+        var isKept = false;
+        try
+        {
+            var rows = new List<T>();
+            using (var reader = commands.For(statement, transaction: null).ExecuteReader())
+            {
+                while (reader.Read())
+                {
+                    rows.Add(read(reader));
+                }
+            }
+
+            isKept = Keep(commands);
+            return rows;
+        }
+        finally
+        {
+            if (!isKept)
+            {
+                commands.Dispose();
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            closed = true;
+        }
+
+        while (Take() is { } commands)
+        {
+            commands.Dispose();
+        }
+    }
+
+    private PreparedCommands? Take()
+    {
+        lock (gate)
+        {
+            return idle.TryPop(out var commands) ? commands : null;
+        }
+    }
+
+    private bool Keep(PreparedCommands commands)
+    {
+        lock (gate)
+        {
+            if (closed || idle.Count >= MostIdle)
+            {
+                return false;
+            }
+
+            idle.Push(commands);
+            return true;
+        }
+    }
+
+    private PreparedCommands Open()
+    {
+        var connection = new SqliteConnection(options.ConnectionString);
+        connection.Open();
+        return new PreparedCommands(connection);
+    }
+}
