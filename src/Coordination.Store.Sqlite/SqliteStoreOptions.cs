@@ -12,7 +12,7 @@ public sealed class SqliteStoreOptions
     /// <summary>The relay has this long to hand over a committed message from memory before the sweep takes it for lost.</summary>
     public TimeSpan Grace { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long a unit of work waits for its turn to write, and for another process that holds the file.</summary>
+    /// <summary>How long a unit of work waits for its turn to write, for a row that another has loaded, and for another process that holds the file.</summary>
     public TimeSpan LockTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     public RetentionOptions Retention { get; } = new();

@@ -9,6 +9,7 @@ namespace Coordination.Persistence;
 /// </summary>
 internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool alone) : IUnitOfWork
 {
+    private static readonly LeftRow WithTheWriter = new(new object(), Behind: null);
     private readonly PendingChanges changes = new();
     private SqliteTransaction? transaction;
     private UnitOfWorkPhase phase;
@@ -16,7 +17,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
     /// <summary>Null until the inbox row was tried; then whether the message is new.</summary>
     private bool? isNew = inbox is null ? true : null;
 
-    /// <summary>The row that was read beside the writer.</summary>
+    /// <summary>The row that no other unit of this process loads meanwhile.</summary>
     private (object Table, Guid Id)? held;
 
     public SqlDialect Dialect => store.Dialect;
@@ -28,14 +29,9 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
     {
         phase.Usable();
         var query = new Statement(read.Locked, ("id", id, ColumnKind.Uuid));
-        if (alone || phase is not UnitOfWorkPhase.Idle || held is not null)
-        {
-            return await QueryAsync(query, read.Read, cancellationToken) is [var locked, ..] ? locked : null;
-        }
-
-        await EnterRowAsync(read, id, cancellationToken);
-        held = (read, id);
-        return store.Readers.Query(query, read.Read) is [var row, ..] ? row : null;
+        var isBeside = !alone && phase is UnitOfWorkPhase.Idle && held is null && await EnterRowAsync(read, id, cancellationToken);
+        var rows = isBeside ? store.Readers.Query(query, read.Read) : await QueryAsync(query, read.Read, cancellationToken);
+        return rows.Count == 0 ? null : rows[0];
     }
 
     public async ValueTask<bool> BeginAsync(CancellationToken cancellationToken = default)
@@ -133,13 +129,24 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
     }
 
-    private async ValueTask EnterRowAsync(object table, Guid id, CancellationToken cancellationToken)
+    /// <summary>False when the unit before has written the row and the disk may not have it yet: only the writer sees it.</summary>
+    private async ValueTask<bool> EnterRowAsync(object table, Guid id, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(store.Options.LockTimeout);
         try
         {
-            await store.Rows.EnterAsync(table, id, this, patience.Token);
+            var entering = store.Rows.EnterAsync(table, id, this, patience.Token);
+            var waits = !entering.IsCompleted;
+            var left = await entering;
+            held = (table, id);
+            if (waits && left is null)
+            {
+                // Not on the stack of the unit before, which has ended and wants to say so.
+                await Task.Yield();
+            }
+
+            return left is null;
         }
         catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
         {
@@ -198,6 +205,12 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
 
         (transaction, phase) = (null, UnitOfWorkPhase.Ended);
+        if (held is var (table, id))
+        {
+            // The next for the row takes its turn behind this one, and shares the commit.
+            store.Rows.Offer(table, id, this, WithTheWriter);
+        }
+
         await store.Writer.CommitAsync();
         phase = UnitOfWorkPhase.Done;
         if (isNew == true)

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Testing;
+using MassTransit;
 
 namespace Coordination.Edges.Tests;
 
@@ -42,6 +44,38 @@ public sealed class An_endpoint_that_keeps_order
 
         (await AppliedAsync(desk, sent)).ShouldBe(Enumerable.Range(0, sent.Length));
         desk.Runs.ShouldBe(sent.Length + 2);
+    }
+
+    [Fact]
+    public async Task Leaves_its_queue_to_others_while_another_endpoint_of_its_process_still_works()
+    {
+        var (broker, database, _) = await BacklogAsync(0);
+        var (begun, ends) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var desk = await Desk.OpenAsync(
+            broker.ToString(),
+            database,
+            backbone => backbone.AddEndpoint("edge-slow", (_, endpoint) => endpoint.Consumer(() => new Slow(begun, ends.Task))),
+            oneAtATime: true
+        );
+        await desk.AcceptAsync(desk.Message(Guid.NewGuid(), "edge-slow"));
+        await begun.Task.WaitAsync(Desk.Soon, Ct);
+        await Eventually.Until(() => Desk.IsConsumedAsync(broker, Ct), Desk.Soon, "the endpoint to receive", Ct);
+
+        var stopping = desk.DisposeAsync();
+
+        // A handler has 20 s to end.
+        await Eventually.Until(async () => !await Desk.IsConsumedAsync(broker, Ct), TimeSpan.FromSeconds(15), "the queue to be left", Ct);
+        ends.SetResult();
+        await stopping;
+    }
+
+    private sealed class Slow(TaskCompletionSource begun, Task ends) : IConsumer<StepProgress>
+    {
+        public Task Consume(ConsumeContext<StepProgress> context)
+        {
+            begun.TrySetResult();
+            return ends;
+        }
     }
 
     private static Task<Desk> OpenAsync(Uri broker, string database) => Desk.OpenAsync(broker.ToString(), database, oneAtATime: true);

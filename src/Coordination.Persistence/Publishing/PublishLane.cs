@@ -37,7 +37,9 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
     }
 
     /// <summary>Works until it is ended or its channel is lost. The channel is closed with the connection: one that hangs would not answer.</summary>
-    public async Task RunAsync(CancellationTokenSource over)
+    /// <param name="over">Ends it, and is cancelled when its channel is lost.</param>
+    /// <param name="ending">Called before any message fails: whoever hears of that must not blame its destination.</param>
+    public async Task RunAsync(CancellationTokenSource over, Action ending)
     {
         var (channel, inHand) = (default(IChannel), default(Publishing));
         try
@@ -57,6 +59,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         }
         finally
         {
+            ending();
             waiting.Writer.TryComplete();
             var left = session?.End() ?? [];
             if (connection.IsOpen && channel?.CloseReason is { Initiator: ShutdownInitiator.Peer } reason)

@@ -45,8 +45,7 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
         connection.ConnectionBlockedAsync += (_, _) => lanes.Blocked(true);
         connection.ConnectionUnblockedAsync += (_, _) => lanes.Blocked(false);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(lost);
-        using var _ = over.Token.Register(() => open = null);
-        Task[] working = [WatchAsync(lanes, over.Token), .. lanes.All.Select(lane => lane.RunAsync(over))];
+        Task[] working = [WatchAsync(lanes, over.Token), .. lanes.All.Select(lane => lane.RunAsync(over, () => open = null))];
         open = lanes;
         var first = await Task.WhenAny(working).ConfigureAwait(false);
         open = null;

@@ -102,7 +102,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
             if (stopping.IsCancellationRequested)
             {
                 await taking.StopAsync(lost).ConfigureAwait(false);
-                await drained.WaitAsync(lost).ConfigureAwait(false);
+                await (endpoint.KeepsOrder ? IdleAsync(drained, lost) : drained.WaitAsync(lost)).ConfigureAwait(false);
             }
 
             // What is done is not acknowledged yet: the last acknowledgements are written before the channel closes.
@@ -114,6 +114,15 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         {
             taking.Close();
             await over.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>What it holds goes back only with its channel: that does not wait for the handlers of other endpoints.</summary>
+    private async Task IdleAsync(Task drained, CancellationToken lost)
+    {
+        while (endpoint.Active > 0 && !drained.IsCompleted)
+        {
+            await Task.Delay(Look / 10, clock, lost).ConfigureAwait(false);
         }
     }
 

@@ -6,7 +6,7 @@ public sealed class A_row_that_is_loaded_on_SQLite
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Lets_others_write_and_makes_the_next_for_it_wait_until_the_commit()
+    public async Task Lets_others_write_and_the_next_for_it_wait_and_share_its_commit()
     {
         await using var store = await SqliteStores.StartAsync(null, lockTimeout: TimeSpan.FromSeconds(10));
         var rows = await CountedRows.MakeAsync(store);
@@ -18,9 +18,11 @@ public sealed class A_row_that_is_loaded_on_SQLite
         var behind = rows.RaiseAsync(second, id);
         await store.Units.ExecuteAsync(store.Effect("beside"), Ct);
         behind.IsCompleted.ShouldBeFalse();
-        await first.CommitAsync(Ct);
+        var commit = first.CommitAsync(Ct);
         await behind;
+        (await rows.ReadAsync(id)).ShouldBe((Version: 1, Value: 0));
         await second.CommitAsync(Ct);
+        await commit;
 
         (await rows.ReadAsync(id)).ShouldBe((Version: 3, Value: 2));
     }
