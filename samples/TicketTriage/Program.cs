@@ -18,11 +18,13 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
 {
     try
     {
+        // Beside the start, which keeps only one processor busy.
+        var reading = options.Submits ? Task.Run(() => ReadAsync(options, stop), stop) : null;
         await Servers.WaitAsync(options, stop);
         using var host = Composition.Build(options);
         await PrepareTablesAsync(host.Services.GetRequiredService<SchemaMigrator>(), options, stop);
         await StartAsync(host, options, stop);
-        return options.Submits ? await SubmitAsync(host, options, stop) : await ServeAsync(host, options, stop);
+        return reading is not null ? await SubmitAsync(host, options, await reading, stop) : await ServeAsync(host, options, stop);
     }
     catch (ServerRefusedException refused)
     {
@@ -68,18 +70,25 @@ static async Task<int> ServeAsync(IHost host, SampleOptions options, Cancellatio
     return 0;
 }
 
-static async Task<int> SubmitAsync(IHost host, SampleOptions options, CancellationToken stop)
+static string FileOf(SampleOptions options) => Path.GetFullPath(options.Tickets ?? Path.Combine(AppContext.BaseDirectory, "tickets.jsonl"));
+
+static async Task<IReadOnlyList<Ticket>> ReadAsync(SampleOptions options, CancellationToken stop)
 {
-    await using var file = File.OpenRead(options.Tickets ?? Path.Combine(AppContext.BaseDirectory, "tickets.jsonl"));
+    await using var file = File.OpenRead(FileOf(options));
     var (tickets, badLines) = await TicketFile.ReadAsync(file, options.DataSet, stop);
     foreach (var line in badLines)
     {
         Console.WriteLine($"{file.Name}, line {line.Number}: {line.Fault}; skipped");
     }
 
+    return tickets;
+}
+
+static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyList<Ticket> tickets, CancellationToken stop)
+{
     if (tickets.Count == 0)
     {
-        await Console.Error.WriteLineAsync($"{file.Name} has no ticket: nothing was submitted.");
+        await Console.Error.WriteLineAsync($"{FileOf(options)} has no ticket: nothing was submitted.");
         await host.StopAsync(CancellationToken.None);
         return 2;
     }
@@ -128,7 +137,8 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, Cancellati
 
     async Task SubmitAndWaitAsync()
     {
-        await Fleet.WaitAsync(client, Fleet.AgentTypes, stop);
+        // Without a broker the host is this process, which knows its own agents.
+        await Fleet.WaitAsync(client, options.Broker is null ? Fleet.AgentTypes.Except(options.Agents) : Fleet.AgentTypes, stop);
         await watch.RunAsync(
             () => options is { Monitor: true, HostsAgents: true } ? PeopleCases.SubmitAsync(client, tickets, stop) : Task.CompletedTask,
             stop

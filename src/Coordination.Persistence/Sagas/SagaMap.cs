@@ -1,13 +1,11 @@
 using System.Data.Common;
 using System.Linq.Expressions;
-using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Reads and writes one saga type with SQL made once from its EF Core model, so that the hot path needs no change tracker while migrations
-/// and queries still use the model. The entity needs <c>Guid CorrelationId</c> as key and an <c>int Version</c>.
+/// Reads and writes one saga type with SQL made once from its table, so that the hot path needs no change tracker while migrations
+/// and queries still use EF Core's model. The entity needs <c>Guid CorrelationId</c> as key and an <c>int Version</c>.
 /// </summary>
 internal sealed class SagaMap<TSaga>
     where TSaga : class
@@ -24,22 +22,11 @@ internal sealed class SagaMap<TSaga>
     private readonly string name = typeof(TSaga).Name;
     private readonly Column version;
 
-    public SagaMap(IModel model, SqlDialect dialect)
+    public SagaMap(SagaTable<TSaga> stored, SqlDialect dialect)
     {
-        var entity =
-            model.FindEntityType(typeof(TSaga))
-            ?? throw new InvalidOperationException($"{typeof(TSaga).Name} is not mapped. Add it to the DbContext of a schema module.");
-        var table = dialect.Table(entity.GetTableName()!);
-        var store = StoreObjectIdentifier.Table(entity.GetTableName()!, entity.GetSchema());
+        var table = dialect.Table(stored.Name);
         // The key first: a query for many rows tells by it whose row it is.
-        columns =
-        [
-            .. entity
-                .GetProperties()
-                .Where(p => !p.IsShadowProperty())
-                .OrderBy(p => p.Name == "CorrelationId" ? 0 : 1)
-                .Select(p => new Column(p, store, dialect)),
-        ];
+        columns = [.. stored.Columns.OrderBy(c => c.Property.Name != "CorrelationId").Select(c => new Column(c, dialect))];
         version =
             columns.SingleOrDefault(c => c.Property == "Version")
             ?? throw new InvalidOperationException($"{name} needs a mapped property 'int Version'.");
@@ -137,21 +124,15 @@ internal sealed class SagaMap<TSaga>
         private readonly SqlDialect dialect;
         private readonly Type clr;
 
-        public Column(IProperty property, StoreObjectIdentifier store, SqlDialect dialect)
+        public Column(SagaColumn column, SqlDialect dialect)
         {
             this.dialect = dialect;
-            Property = property.Name;
-            IsWrittenOnce = property.GetAfterSaveBehavior() == PropertySaveBehavior.Ignore;
-            Name = property.GetColumnName(store) ?? property.Name;
-            var member =
-                property.PropertyInfo
-                ?? throw new InvalidOperationException($"{typeof(TSaga).Name}.{property.Name} must be a property with getter and setter.");
-            clr = Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType;
-            // Guids and times are bound by kind, whatever conversion the provider's model uses for them.
-            var converter = clr == typeof(Guid) || clr == typeof(DateTimeOffset) ? null : property.GetTypeMapping().Converter;
+            var (member, converter) = (column.Property, column.Converter);
+            (Property, Name, IsWrittenOnce) = (member.Name, column.Name, column.IsWrittenOnce);
+            clr = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
             toStore = converter is null ? v => v : v => converter.ConvertToProvider(v);
             fromStore = converter is null ? v => v : v => converter.ConvertFromProvider(v);
-            kind = KindOf(converter?.ProviderClrType ?? clr, property.GetColumnType());
+            kind = KindOf(converter?.ProviderClrType ?? clr, column.IsJson);
             Value = kind == ColumnKind.Json ? dialect.Json("@" + Name) : "@" + Name;
             ManyValue = kind == ColumnKind.Json ? dialect.Json($"r.\"{Name}\"") : $"r.\"{Name}\"";
 
@@ -171,7 +152,6 @@ internal sealed class SagaMap<TSaga>
 
         public string Property { get; }
 
-        /// <summary>EF Core's word for a column that only an insertion writes.</summary>
         public bool IsWrittenOnce { get; }
 
         public string Name { get; }
@@ -232,7 +212,7 @@ internal sealed class SagaMap<TSaga>
             set(saga, clr.IsEnum && value is not null && !clr.IsInstanceOfType(value) ? Enum.ToObject(clr, value) : value);
         }
 
-        private static ColumnKind KindOf(Type type, string columnType) =>
+        private static ColumnKind KindOf(Type type, bool isJson) =>
             type switch
             {
                 _ when type == typeof(Guid) => ColumnKind.Uuid,
@@ -242,7 +222,7 @@ internal sealed class SagaMap<TSaga>
                 _ when type == typeof(bool) => ColumnKind.Bool,
                 _ when type == typeof(double) || type == typeof(float) => ColumnKind.Real,
                 _ when type == typeof(byte[]) => ColumnKind.Bytes,
-                _ when type == typeof(string) => columnType is "jsonb" or "json" ? ColumnKind.Json : ColumnKind.Text,
+                _ when type == typeof(string) => isJson ? ColumnKind.Json : ColumnKind.Text,
                 _ => throw new InvalidOperationException(
                     $"{typeof(TSaga).Name}: a column of type {type.Name} cannot be stored. Convert it to text, a number, a Guid, a time or bytes."
                 ),

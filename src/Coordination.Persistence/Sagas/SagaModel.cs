@@ -9,18 +9,23 @@ internal sealed class SagaModel<TSaga>
     private readonly Func<DbContext> create;
     private readonly Lazy<SagaMap<TSaga>> map;
 
-    public SagaModel(Func<DbContext> create, SqlDialect dialect)
+    /// <param name="create">Makes a context with the model.</param>
+    /// <param name="dialect">Of the database.</param>
+    /// <param name="table">What the model would say; null: it is asked.</param>
+    public SagaModel(Func<DbContext> create, SqlDialect dialect, SagaTable<TSaga>? table)
     {
         this.create = create;
-        map = new Lazy<SagaMap<TSaga>>(() =>
-        {
-            using var db = create();
-            return new SagaMap<TSaga>(db.Model, dialect);
-        });
+        map = new Lazy<SagaMap<TSaga>>(() => new SagaMap<TSaga>(table ?? Modelled(), dialect));
     }
 
     public SagaMap<TSaga> Map => map.Value;
 
     /// <summary>A context for queries; the caller disposes it.</summary>
     public DbContext CreateContext() => create();
+
+    private SagaTable<TSaga> Modelled()
+    {
+        using var db = create();
+        return SagaTable<TSaga>.Of(db.Model);
+    }
 }

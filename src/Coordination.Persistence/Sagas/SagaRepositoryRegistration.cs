@@ -22,7 +22,8 @@ public static class CoordinationSagaRepository
         {
             repository.TryAddSingleton(services => new SagaModel<TSaga>(
                 services.GetRequiredService<IDbContextFactory<TContext>>().CreateDbContext,
-                services.GetRequiredService<IUnitOfWorkFactory>().Dialect
+                services.GetRequiredService<IUnitOfWorkFactory>().Dialect,
+                services.GetService<SagaTable<TSaga>>()
             ));
             repository.RegisterSagaRepository<
                 TSaga,

@@ -13,6 +13,27 @@ public abstract class ConsensusDbContext(DbContextOptions options) : ModuleDbCon
 
     public DbSet<BallotSaga> Ballots => Set<BallotSaga>();
 
+    private static readonly string[] NeverChanged =
+    [
+        nameof(BallotSaga.Tenant),
+        nameof(BallotSaga.Policy),
+        nameof(BallotSaga.Tier),
+        nameof(BallotSaga.Requester),
+        nameof(BallotSaga.Question),
+        nameof(BallotSaga.OpenedBy),
+        nameof(BallotSaga.Options),
+        nameof(BallotSaga.Voters),
+        nameof(BallotSaga.OpenedAt),
+        nameof(BallotSaga.Opening),
+        nameof(BallotSaga.RunId),
+        nameof(BallotSaga.TransactionId),
+        nameof(BallotSaga.Hops),
+        nameof(BallotSaga.TraceParent),
+    ];
+
+    /// <summary>What the model says of the saga's row.</summary>
+    internal static SagaTable<BallotSaga> Table => SagaTable<BallotSaga>.Plain("ballot", "ballot_id", NeverChanged);
+
     protected override void DefineModel(ModelBuilder model)
     {
         model.Entity<BallotSaga>(ballot =>
@@ -25,23 +46,7 @@ public abstract class ConsensusDbContext(DbContextOptions options) : ModuleDbCon
             ballot.HasIndex(x => x.OpenedAt);
             // Ballots that are not decided, few among all there ever were. Votes leave status and opened_at alone: their updates stay within the page as before.
             ballot.HasIndex(x => new { x.OpenedAt, x.CorrelationId }, "ix_ballot_undecided").HasFilter("status <> 'Decided'");
-            WrittenOnce(
-                ballot,
-                nameof(BallotSaga.Tenant),
-                nameof(BallotSaga.Policy),
-                nameof(BallotSaga.Tier),
-                nameof(BallotSaga.Requester),
-                nameof(BallotSaga.Question),
-                nameof(BallotSaga.OpenedBy),
-                nameof(BallotSaga.Options),
-                nameof(BallotSaga.Voters),
-                nameof(BallotSaga.OpenedAt),
-                nameof(BallotSaga.Opening),
-                nameof(BallotSaga.RunId),
-                nameof(BallotSaga.TransactionId),
-                nameof(BallotSaga.Hops),
-                nameof(BallotSaga.TraceParent)
-            );
+            WrittenOnce(ballot, NeverChanged);
         });
         model.Entity<BallotRecordRow>(line =>
         {

@@ -43,6 +43,7 @@ public static class ConsensusRegistration
             services.GetRequiredService<ILogger<BallotDriver>>()
         ));
 
+        builder.Services.AddSingleton(ConsensusDbContext.Table);
         builder.ConfigureBus(bus =>
             bus.AddSagaStateMachine<BallotStateMachine, BallotSaga>().CoordinationRepository<BallotSaga, ConsensusDbContext>()
         );

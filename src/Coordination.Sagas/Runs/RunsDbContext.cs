@@ -13,6 +13,27 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
 
     public DbSet<RunSaga> Runs => Set<RunSaga>();
 
+    private static readonly string[] NeverChanged =
+    [
+        nameof(RunSaga.Tenant),
+        nameof(RunSaga.Requester),
+        nameof(RunSaga.BusinessScope),
+        nameof(RunSaga.Name),
+        nameof(RunSaga.PlanHash),
+        nameof(RunSaga.Plan),
+        nameof(RunSaga.AcceptedAt),
+        nameof(RunSaga.TransactionId),
+        nameof(RunSaga.Hops),
+        nameof(RunSaga.TraceParent),
+        nameof(RunSaga.ParentRunId),
+        nameof(RunSaga.ParentStepId),
+        nameof(RunSaga.ParentCall),
+        nameof(RunSaga.WatchedBy),
+    ];
+
+    /// <summary>What the model says of the saga's row.</summary>
+    internal static SagaTable<RunSaga> Table => SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged);
+
     protected override void DefineModel(ModelBuilder model)
     {
         model.Entity<RunSaga>(run =>
@@ -23,23 +44,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
             run.Ignore(x => x.IsNothing);
             // The only index besides the key: on a column that never changes, so that every step's update stays within its page.
             run.HasIndex(x => x.AcceptedAt);
-            WrittenOnce(
-                run,
-                nameof(RunSaga.Tenant),
-                nameof(RunSaga.Requester),
-                nameof(RunSaga.BusinessScope),
-                nameof(RunSaga.Name),
-                nameof(RunSaga.PlanHash),
-                nameof(RunSaga.Plan),
-                nameof(RunSaga.AcceptedAt),
-                nameof(RunSaga.TransactionId),
-                nameof(RunSaga.Hops),
-                nameof(RunSaga.TraceParent),
-                nameof(RunSaga.ParentRunId),
-                nameof(RunSaga.ParentStepId),
-                nameof(RunSaga.ParentCall),
-                nameof(RunSaga.WatchedBy)
-            );
+            WrittenOnce(run, NeverChanged);
         });
         model.Entity<RunScopeRecord>(scope =>
         {

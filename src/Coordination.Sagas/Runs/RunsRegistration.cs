@@ -69,7 +69,7 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 
         builder.ConfigureBus(bus => bus.AddSagaStateMachine<RunStateMachine, RunSaga>().CoordinationRepository<RunSaga, RunsDbContext>());
-        builder.Services.AddHostedService<SagaWarmUp<RunSaga>>();
+        builder.Services.AddSingleton(RunsDbContext.Table);
         builder.AddEndpoint(
             Wire.RunsEndpoint,
             (context, endpoint) => endpoint.ConfigureSaga<RunSaga>(context),

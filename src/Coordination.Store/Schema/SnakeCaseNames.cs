@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -38,7 +39,8 @@ internal static class SnakeCaseNames
         }
     }
 
-    private static string? Of(string? name)
+    [return: NotNullIfNotNull(nameof(name))]
+    public static string? Of(string? name)
     {
         if (name is null)
         {

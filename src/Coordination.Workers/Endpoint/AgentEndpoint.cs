@@ -4,15 +4,26 @@ using MassTransit;
 namespace Coordination.Workers;
 
 /// <summary>The queue <c>agent-&lt;type&gt;</c>.</summary>
-internal sealed class AgentEndpoint(AgentRegistration agent, StepIntake intake, WorkerStop stop, WorkerOptions options, TimeProvider time)
-    : IEndpointContribution
+internal sealed class AgentEndpoint(
+    AgentRegistration agent,
+    StepIntake intake,
+    WorkerStop stop,
+    WorkerOptions options,
+    IUnitOfWorkFactory units,
+    TimeProvider time
+) : IEndpointContribution
 {
+    /// <summary>Where no other process could take an order, so many wait in memory: the way back through the table costs three commits.</summary>
+    private const int WaitingWhenEmbedded = 256;
+
     public string Name => Wire.AgentEndpoint(agent.Type);
 
     /// <summary>As many may wait for a slot as run; inline agents run in the delivery itself.</summary>
-    public int ConcurrentMessageLimit => agent.Options.Inline ? agent.Options.Concurrency : PrefetchCount;
+    public int ConcurrentMessageLimit =>
+        agent.Options.Inline ? agent.Options.Concurrency : agent.Options.PrefetchCount ?? agent.Options.Concurrency;
 
-    public int PrefetchCount => agent.Options.PrefetchCount ?? agent.Options.Concurrency;
+    public int PrefetchCount =>
+        agent.Options.PrefetchCount ?? Math.Max(agent.Options.Concurrency, units.Dialect.IsEmbedded ? WaitingWhenEmbedded : 0);
 
     public bool TakesClaims => true;
 

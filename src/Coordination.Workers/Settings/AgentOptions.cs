@@ -53,7 +53,7 @@ public sealed class AgentOptions
     /// <summary>Signs the votes of an <see cref="IVoter"/>, where a ballot's tier asks for signatures. Null: unsigned.</summary>
     public VotingKey? VotingKey { get; set; }
 
-    /// <summary>Messages the broker hands over in advance, 1 to 1,000. Null: as many as <see cref="Concurrency"/>.</summary>
+    /// <summary>Messages the broker hands over in advance, 1 to 1,000. Null: as many as <see cref="Concurrency"/>; without a broker 256 at least.</summary>
     public int? PrefetchCount { get; set; }
 
     /// <summary>Who answers for it: a team, 1 to 200 characters. People can stop all that belongs to one owner. Null: nobody has said so, and lists mark it.</summary>

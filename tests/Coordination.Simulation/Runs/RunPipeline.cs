@@ -17,7 +17,7 @@ internal sealed class RunPipeline
     private static readonly Lazy<SagaMap<RunSaga>> Map = new(() =>
     {
         using var db = new SqliteRunsDbContext(new DbContextOptionsBuilder<SqliteRunsDbContext>().UseSqlite().Options);
-        return new SagaMap<RunSaga>(db.Model, new SqliteDialect());
+        return new SagaMap<RunSaga>(SagaTable<RunSaga>.Of(db.Model), new SqliteDialect());
     });
 
     private readonly Node node;

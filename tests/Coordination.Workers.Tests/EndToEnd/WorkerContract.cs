@@ -172,6 +172,28 @@ public sealed class Worker_embedded : WorkerContract
 
     private protected override void Choose(CoordinationBuilder builder) => builder.UseInMemory().UseSqlite(Path.Combine(folder, "test.db"));
 
+    [Fact]
+    public async Task A_burst_of_orders_waits_in_memory_and_none_counts_as_delivered_again()
+    {
+        await using var process = await WorkerInstallation.StartAsync(Choose);
+        var allSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        process.Script.Execute = (_, _, token) => allSent.Task.WaitAsync(token);
+        var orders = Enumerable.Range(0, 60).Select(number => WorkerNode.Order($"{number}")).ToList();
+
+        await Task.WhenAll(orders.Select(order => process.SendAsync(order)));
+        allSent.SetResult();
+
+        foreach (var order in orders)
+        {
+            await process.HeardAsync<StepCompleted>(order.RunId);
+        }
+
+        var counted = new Statement("SELECT count(*) FROM redelivery");
+        (
+            await process.Get<IUnitOfWorkFactory>().QueryAsync(counted, row => row.GetInt32(0), TestContext.Current.CancellationToken)
+        ).ShouldBe([0]);
+    }
+
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
