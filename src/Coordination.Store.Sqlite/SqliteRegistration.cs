@@ -15,6 +15,7 @@ internal static class SqliteRegistration
             provider.GetRequiredService<IOptions<SqliteStoreOptions>>().Value,
             provider.GetRequiredService<TimeProvider>()
         ));
+        services.AddSingleton(provider => new SqliteReaders(provider.GetRequiredService<IOptions<SqliteStoreOptions>>().Value));
         services.AddSingleton<StoreDatabase>(provider => new SqliteDatabase(
             provider.GetRequiredService<IOptions<SqliteStoreOptions>>().Value,
             provider.GetRequiredService<TimeProvider>()
@@ -22,6 +23,7 @@ internal static class SqliteRegistration
         services.AddSingleton<IUnitOfWorkFactory>(provider => new SqliteStore(
             provider.GetRequiredService<IOptions<SqliteStoreOptions>>().Value,
             provider.GetRequiredService<SqliteWriter>(),
+            provider.GetRequiredService<SqliteReaders>(),
             provider.GetRequiredService<CommitAnnouncer>(),
             provider.GetRequiredService<TimeProvider>()
         ));

@@ -3,9 +3,13 @@ using System.Data.Common;
 namespace Coordination.Persistence;
 
 /// <summary>Makes units of work on SQLite and runs single statements: writes through the one writer, reads beside it.</summary>
-internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter writer, CommitAnnouncer announcer, TimeProvider clock)
-    : IUnitOfWorkFactory,
-        IDisposable
+internal sealed class SqliteStore(
+    SqliteStoreOptions options,
+    SqliteWriter writer,
+    SqliteReaders readers,
+    CommitAnnouncer announcer,
+    TimeProvider clock
+) : IUnitOfWorkFactory
 {
     private readonly Burst burst = new([], clock);
 
@@ -13,7 +17,7 @@ internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter write
 
     public SqliteWriter Writer => writer;
 
-    public SqliteReaders Readers { get; } = new(options);
+    public SqliteReaders Readers => readers;
 
     /// <summary>Rows that a unit of work has read beside the writer, in order to change them.</summary>
     public KeyedGate Rows { get; } = new();
@@ -73,6 +77,4 @@ internal sealed class SqliteStore(SqliteStoreOptions options, SqliteWriter write
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older) =>
         announcer.Announce(changes, ids, older);
-
-    public void Dispose() => Readers.Dispose();
 }

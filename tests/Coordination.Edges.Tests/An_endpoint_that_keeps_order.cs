@@ -69,6 +69,27 @@ public sealed class An_endpoint_that_keeps_order
         await stopping;
     }
 
+    [Fact]
+    public async Task Keeps_the_order_through_a_stop_at_which_its_handler_takes_long()
+    {
+        var (broker, database, _) = await BacklogAsync(0);
+        var ends = new TaskCompletionSource();
+        var desk = await OpenAsync(broker, database);
+        desk.Does(_ => ends.Task);
+        Guid[] sent = [.. Enumerable.Range(0, 100).Select(_ => Guid.NewGuid())];
+        await PutAsync(broker, sent);
+        await Eventually.Until(() => desk.Runs == 1, Desk.Soon, "the first to begin", Ct);
+
+        var stopping = desk.DisposeAsync();
+        await using var letters = await Letters.OpenAsync(broker);
+        await Eventually.Until(async () => await letters.CountAsync(Desk.Endpoint) == 99, TimeSpan.FromSeconds(15), "the rest", Ct);
+        ends.SetResult();
+        await stopping;
+
+        await using var next = await OpenAsync(broker, database);
+        (await AppliedAsync(next, sent)).ShouldBe(Enumerable.Range(0, sent.Length));
+    }
+
     private sealed class Slow(TaskCompletionSource begun, Task ends) : IConsumer<StepProgress>
     {
         public Task Consume(ConsumeContext<StepProgress> context)

@@ -17,6 +17,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestKeptBack = TimeSpan.FromSeconds(2);
     private volatile RabbitIntake? intake;
     private volatile bool wasTried;
 
@@ -99,10 +100,13 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
                 throw new InvalidOperationException("The queue or its channel is gone.");
             }
 
-            if (stopping.IsCancellationRequested)
+            if (
+                stopping.IsCancellationRequested
+                && !(endpoint.KeepsOrder && await EndsInOrderAsync(taking, drained, lost).ConfigureAwait(false))
+            )
             {
                 await taking.StopAsync(lost).ConfigureAwait(false);
-                await (endpoint.KeepsOrder ? IdleAsync(drained, lost) : drained.WaitAsync(lost)).ConfigureAwait(false);
+                await drained.WaitAsync(lost).ConfigureAwait(false);
             }
 
             // What is done is not acknowledged yet: the last acknowledgements are written before the channel closes.
@@ -117,14 +121,31 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         }
     }
 
-    /// <summary>What it holds goes back only with its channel: that does not wait for the handlers of other endpoints.</summary>
-    private async Task IdleAsync(Task drained, CancellationToken lost)
+    /// <summary>
+    /// Waits until the message in hand has ended: the channel then returns the rest. The subscription stays, for the broker would return what is on its way to an
+    /// ended one ahead of the older messages here. False when that takes long and other processes may take what waits.
+    /// </summary>
+    private async Task<bool> EndsInOrderAsync(RabbitIntake taking, Task drained, CancellationToken lost)
     {
+        taking.BeginNoMore();
+        var since = clock.GetTimestamp();
         while (endpoint.Active > 0 && !drained.IsCompleted)
         {
+            if (clock.GetElapsedTime(since) > LongestKeptBack && !HasOneConsumer)
+            {
+                return false;
+            }
+
             await Task.Delay(Look / 10, clock, lost).ConfigureAwait(false);
         }
+
+        return true;
     }
+
+    private bool HasOneConsumer =>
+        ((RabbitMqReceiveEndpointContext)endpoint.Context).BrokerTopology.Queues.Any(queue =>
+            queue.QueueArguments.TryGetValue("x-single-active-consumer", out var single) && single is true
+        );
 
     private void Tried()
     {

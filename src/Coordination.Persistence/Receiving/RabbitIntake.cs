@@ -19,10 +19,14 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     private volatile bool cancelled;
     private volatile bool returnsAll;
 
+    /// <summary>What goes back with the channel; null where it goes back singly.</summary>
+    private List<ulong>? keptBack;
+
     private RabbitIntake(IChannel channel, LocalEndpoint endpoint)
         : base(channel)
     {
         this.endpoint = endpoint;
+        keptBack = endpoint.KeepsOrder ? [] : null;
         window = new AckWindow(Math.Max(1, endpoint.Prefetch / 2));
     }
 
@@ -59,19 +63,25 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
         return intake;
     }
 
-    /// <summary>
-    /// Ends the subscription; what is here already goes on. Where order is kept it ends with the channel: the broker returns what is on its way to an ended
-    /// subscription at once, ahead of the older messages here.
-    /// </summary>
+    /// <summary>Nothing more of this channel begins. See <see cref="ReturnsAll"/>.</summary>
+    public void BeginNoMore() => returnsAll = true;
+
+    /// <summary>Ends the subscription, and returns what was kept back in its order; what is being handled goes on.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (endpoint.KeepsOrder)
-        {
-            returnsAll = true;
-        }
-        else if (IsOpen && ConsumerTags.Length > 0)
+        if (IsOpen && ConsumerTags.Length > 0)
         {
             await Channel.BasicCancelAsync(ConsumerTags[0], cancellationToken: cancellationToken);
+        }
+
+        lock (gate)
+        {
+            foreach (var tag in (keptBack ?? []).Order())
+            {
+                signals.Writer.TryWrite(tag);
+            }
+
+            keptBack = null;
         }
     }
 
@@ -87,13 +97,16 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
 
     public void Return(ulong tag)
     {
-        if (endpoint.KeepsOrder)
+        lock (gate)
         {
+            if (keptBack is null)
+            {
+                signals.Writer.TryWrite(tag);
+                return;
+            }
+
+            keptBack.Add(tag);
             returnsAll = true;
-        }
-        else
-        {
-            signals.Writer.TryWrite(tag);
         }
     }
 

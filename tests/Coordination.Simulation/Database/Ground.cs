@@ -43,6 +43,7 @@ internal sealed class Ground : IDisposable
         this.path = path;
         Options = new SqliteStoreOptions { Path = path };
         Writer = new SqliteWriter(Options, TimeProvider.System);
+        Readers = new SqliteReaders(Options);
         reader = new SqliteConnection(Options.ConnectionString);
         reader.Open();
     }
@@ -51,6 +52,8 @@ internal sealed class Ground : IDisposable
 
     /// <summary>The database's one writer: all simulated processes queue for it as for a lock of the server.</summary>
     public SqliteWriter Writer { get; }
+
+    public SqliteReaders Readers { get; }
 
     /// <summary>A copy of the template.</summary>
     public static Ground Open(string template, string name, TimeSpan grace)
@@ -112,6 +115,7 @@ internal sealed class Ground : IDisposable
     public void Dispose()
     {
         reader.Dispose();
+        Readers.Dispose();
         Writer.Dispose();
         SqliteConnection.ClearAllPools();
         foreach (var file in new[] { path, path + "-wal", path + "-shm" })

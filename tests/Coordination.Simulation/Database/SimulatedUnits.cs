@@ -26,7 +26,8 @@ internal sealed class SimulatedUnits(Node node, Ground ground, bool embedded, IO
             : inbox is { } known ? known with { Endpoint = null }
             : null;
         var work = new SimulatedUnitOfWork(this, inbox is { } message && !alone && !embedded ? message : null);
-        work.Inner = Store(work).Create(key);
+        // Whether a row is read beside the transaction is decided here, not by the store below.
+        work.Inner = Store(work).Create(key, alone: true);
         return work;
     }
 
@@ -95,7 +96,13 @@ internal sealed class SimulatedUnits(Node node, Ground ground, bool embedded, IO
     }
 
     private SqliteStore Store(IOutboxRelay hears) =>
-        new(ground.Options, ground.Writer, new CommitAnnouncer(() => hears, NullLogger<CommitAnnouncer>.Instance), node.Time);
+        new(
+            ground.Options,
+            ground.Writer,
+            ground.Readers,
+            new CommitAnnouncer(() => hears, NullLogger<CommitAnnouncer>.Instance),
+            node.Time
+        );
 
     public void ThrowTransient(string where)
     {
