@@ -28,6 +28,15 @@ public sealed class When_a_plan_is_checked
     }
 
     [Fact]
+    public async Task A_null_among_the_steps_to_wait_for_is_named_by_its_place()
+    {
+        var typed = await SubmitAsync("""{ "name": "bad", "steps": [{ "id": "a", "agentType": "reader", "dependsOn": [null] }] }""");
+
+        typed.ExitCode.ShouldBe(ExitCode.Usage);
+        typed.Error.ShouldContain("plan.steps[0].dependsOn[0]");
+    }
+
+    [Fact]
     public async Task Machines_get_the_problems_as_json()
     {
         var typed = await SubmitAsync("""{ "name": "bad", "steps": [{ "id": "A!", "agentType": "reader" }] }""", "--json");

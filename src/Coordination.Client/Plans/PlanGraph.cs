@@ -21,7 +21,9 @@ internal sealed class PlanGraph
             {
                 dependencies[step.Id] =
                 [
-                    .. (step.DependsOn ?? []).Where(d => d != step.Id && dependencies.ContainsKey(d)).Distinct(StringComparer.Ordinal),
+                    .. (step.DependsOn ?? [])
+                        .Where(d => d is not null && d != step.Id && dependencies.ContainsKey(d))
+                        .Distinct(StringComparer.Ordinal),
                 ];
             }
         }

@@ -166,7 +166,9 @@ internal static class SettingsReader
         {
             // Npgsql's message names the keyword or the position; a value it cannot convert might be a secret in the wrong place.
             var why = exception.Message.Contains("Keyword", StringComparison.Ordinal) ? $" {exception.Message}" : "";
-            problems.Add($"{SettingNames.Database} cannot be read.{why} {Form}");
+            problems.Add(
+                $"{SettingNames.Database} cannot be read.{why} {Form} In such an address, a password has @ / ? # as %40 %2F %3F %23."
+            );
             return null;
         }
         if (string.IsNullOrWhiteSpace(connection.Host))

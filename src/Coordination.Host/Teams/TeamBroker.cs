@@ -31,9 +31,13 @@ internal static class TeamBroker
                 && Uri.TryCreate(token.Value, UriKind.Absolute, out var address)
                 && address.Scheme is "http" or "https"
                 && address.UserInfo.Contains(':', StringComparison.Ordinal)
+                // Else the password has ended early, and a piece of it stands for the host.
+                && !(address.PathAndQuery + address.Fragment).Contains('@', StringComparison.Ordinal)
             )
                 return address;
-            given.AddError("--management is no address with a user: http://admin:password@localhost:15672");
+            given.AddError(
+                "--management is no address with a user: http://admin:password@localhost:15672. A password has @ / ? # as %40 %2F %3F %23."
+            );
             return null;
         },
     };

@@ -9,12 +9,17 @@ public static class PostgresAddress
     /// Turns <c>postgres://user:password@host:5432/name?sslmode=require</c> into a connection string, and leaves a connection string as it is. What stands behind the
     /// question mark are settings of the connection string.
     /// </summary>
-    /// <exception cref="ArgumentException">A setting is not known, or its value cannot be read.</exception>
+    /// <exception cref="ArgumentException">The address is malformed, a setting is not known, or its value cannot be read.</exception>
     public static string ToConnectionString(string text)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("postgres" or "postgresql"))
+        if (text?.TrimStart().Split("://")[0].ToLowerInvariant() is not ("postgres" or "postgresql"))
         {
-            return text;
+            return text!;
+        }
+
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || EndsInPassword(uri))
+        {
+            throw new ArgumentException("The address is malformed. In a password, write @ / ? # as %40 %2F %3F %23.", nameof(text));
         }
 
         var user = uri.UserInfo.Split(':', 2);
@@ -38,4 +43,13 @@ public static class PostgresAddress
             }
         }
     }
+
+    /// <summary>
+    /// A password with <c>/</c>, <c>?</c> or <c>#</c> ends the server's part early. A piece of it would be taken for the host, looked up and logged; the real host
+    /// follows a later <c>@</c>. A database's name and a setting's value may have one, too.
+    /// </summary>
+    private static bool EndsInPassword(Uri uri) =>
+        uri.Fragment.Contains('@', StringComparison.Ordinal)
+        || (uri.AbsolutePath.Split('@', 2) is [_, var server] && server.AsSpan().ContainsAny(':', '/'))
+        || uri.Query.Split('&').Any(setting => setting.Split('=')[0].Contains('@', StringComparison.Ordinal));
 }

@@ -106,7 +106,7 @@ internal sealed class PostgresStoreOptionsValidation : IValidateOptions<Postgres
     {
         try
         {
-            var builder = new NpgsqlConnectionStringBuilder(connectionString);
+            var builder = new NpgsqlConnectionStringBuilder(PostgresAddress.ToConnectionString(connectionString));
             return string.IsNullOrEmpty(builder.Host) ? "it names no Host." : null;
         }
         catch (ArgumentException error)
