@@ -12,7 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.EndToEnd.Tests.Trees;
 
 /// <summary>Somebody stops a tool, a model, or all that an owner has: what makes no such call goes on, and the time of the others stands still.</summary>
-[Trait("req", "BKP-06"), Trait("req", "REG-01")]
+/// <remarks>A run must come to its stopped call before its deadline of a few seconds, or it expires by right.</remarks>
+[Trait("req", "BKP-06"), Trait("req", "REG-01"), Trait("run", "alone")]
 public sealed class Calls_that_are_stopped : IAsyncDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

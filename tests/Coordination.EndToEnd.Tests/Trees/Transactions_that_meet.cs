@@ -144,8 +144,20 @@ public sealed class Transactions_that_meet
     [InlineData(false)]
     public async Task A_step_that_lies_down_while_the_run_that_it_waits_for_ends_goes_on(bool endFirst)
     {
-        // In its place it waits until the end of the other is under way, which nobody sees.
-        var (fleet, signals) = await FleetAsync(waitInPlace: endFirst ? TimeSpan.FromSeconds(3) : TimeSpan.Zero);
+        // In its place it waits until the end of the other is under way, which nobody sees. That takes longer on a busy machine.
+        int[] secondsInPlace = endFirst ? [3, 20] : [0];
+        foreach (var seconds in secondsInPlace)
+        {
+            if (await LiesDownBesideAnEndAsync(endFirst, TimeSpan.FromSeconds(seconds)))
+                return;
+        }
+        Assert.Fail("The step lay down before the end of the other was under way.");
+    }
+
+    /// <summary>False where the two cannot meet any more, because the step lay down too early.</summary>
+    private static async Task<bool> LiesDownBesideAnEndAsync(bool endFirst, TimeSpan waitInPlace)
+    {
+        var (fleet, signals) = await FleetAsync(waitInPlace);
         await using var _ = fleet;
         await using var held = endFirst
             ? await HeldCommits.OfAsync(fleet, "run", "NEW.ended_at IS NOT NULL AND NEW.parent_call IS NOT NULL")
@@ -155,11 +167,14 @@ public sealed class Transactions_that_meet
         signals.Call.SetResult();
         var top = await fleet.SubmitAsync(One("caller"));
         await held.ArrivesAsync();
+        if (endFirst && await fleet.CountAsync("step_claim", $"run_id = '{top}' AND owner IS NULL") > 0)
+            return false;
         signals.End.TrySetResult();
         await HeldCommits.MeetAsync(fleet);
         await held.LetGoAsync();
 
         // Nobody else would wake it for half an hour.
         (await fleet.Runs.WaitAsync(top, Fleet.Soon)).Status.ShouldBe("completed");
+        return true;
     }
 }

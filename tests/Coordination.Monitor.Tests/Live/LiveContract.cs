@@ -32,7 +32,7 @@ public abstract class LiveContract
         await using var host = await StartAsync();
         var run = await host.Runs.SubmitAsync(Plans.Review("ticket", review: "ask"));
         await host.ListedAsync(run, row => row.GetProperty("waitKind").GetString() == "person");
-        using var listening = await Listening.ToAsync(host, $"run:{run},operations");
+        using var listening = await Listening.ToAsync(host, $"run:{run}");
         await listening.UntilAsync(heard => heard.Topic == "pulse");
         await host.RunAsync(Plans.Review("other"));
         await host.Runs.CancelAsync(run, "ada", cancellationToken: TestContext.Current.CancellationToken);

@@ -87,6 +87,7 @@ public abstract partial class HostedBallots
 
     [Fact]
     [Trait("req", "VOTE-05")]
+    [Trait("run", "alone")]
     public async Task A_ballot_nobody_votes_in_ends_at_its_deadline_with_what_the_policy_says()
     {
         await using var host = await StartAsync(Refunds(p => p with { OnNoQuorum = Fallback.SafeOption }));
