@@ -9,6 +9,8 @@ internal sealed record BenchOptions
 
           --quick        one round, short warm-up and windows: is everything working?
           --rounds N     rounds; each measures every contender once (default 5, quick 1)
+          --seconds N    length of a window (default 5, quick 2)
+          --warm-up N    seconds of work before a contender's first window (default 9, quick 4)
           --contenders   of raw, raw-batched, bus-only, ours (default: all)
           --workloads    of effect, saga, local, run, agents, effects (default: all)
           --in-flight    other numbers in flight than those of its README
@@ -66,6 +68,8 @@ internal sealed record BenchOptions
                     Window = TimeSpan.FromSeconds(2),
                 },
                 "--rounds" => options with { Rounds = Number(1, 100) },
+                "--seconds" => options with { Window = TimeSpan.FromSeconds(Number(1, 120)) },
+                "--warm-up" => options with { WarmUp = TimeSpan.FromSeconds(Number(1, 120)) },
                 "--contenders" => options with { Contenders = Value().Split(',').Select(Contender).ToArray() },
                 "--workloads" => options with { Workloads = Value().Split(',').Select(Workload).ToArray() },
                 "--in-flight" => options with { Levels = Value().Split(',').Select(Level).ToArray() },
