@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
-# Measures runs beside Restate and DBOS, whose packages come from npm, and what teams cost. Starts its own servers and removes them. See bench/Coordination.Peers/README.md.
+# Measures runs beside Restate and DBOS, whose packages come from npm, and what teams and waiting cost. Starts its own servers and removes them. See bench/Coordination.Peers/README.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 project=$root/bench/Coordination.Peers
 dotnet build "$project" -c Release --nologo -v quiet >&2
 built=$root/artifacts/bin/Coordination.Peers/release
-if [ "${1:-}" != teams ]; then
+case ${1:-} in
+teams | waiting | --minutes | --help) ;;
+*)
     mkdir -p "$built/others"
     cp "$project"/others/*.{mjs,json} "$built/others/"
-    (cd "$built/others" && npm ci --no-audit --no-fund --prefer-offline) >&2
-fi
+    (cd "$built/others" && npm ci --no-audit --no-fund --prefer-offline) >&2 ;;
+esac
 exec "$built/Coordination.Peers" "$@"

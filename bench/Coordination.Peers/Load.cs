@@ -7,7 +7,7 @@ namespace Coordination.Peers;
 /// <summary>Callers over HTTP, each of whom calls again as soon as it has its result.</summary>
 internal sealed class Load(Running contender, int? database) : IDisposable
 {
-    private static readonly string Text = new('x', 300);
+    public static readonly string Text = new('x', 300);
     private readonly HttpClient http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1_000 })
     {
         Timeout = TimeSpan.FromMinutes(2),

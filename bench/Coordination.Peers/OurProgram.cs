@@ -70,13 +70,12 @@ internal static class OurProgram
         if (part is Part.All or Part.Agent)
             add();
         await using var app = builder.Build();
-        var plan = FiveStepsInARow();
         app.MapPost(
             "/run",
             async (HttpContext http, RunClient runs) =>
             {
                 var work = await http.Request.ReadFromJsonAsync<Work>(http.RequestAborted);
-                var run = await runs.SubmitAsync(plan(work!.Text), new SubmitOptions { RunId = work.Key }, http.RequestAborted);
+                var run = await runs.SubmitAsync(FiveStepsInARow(work!.Text), new SubmitOptions { RunId = work.Key }, http.RequestAborted);
                 var end = await runs.WaitAsync(run, Patience, http.RequestAborted);
                 http.Response.StatusCode = end.Status == "completed" ? 200 : 500;
                 await http.Response.WriteAsJsonAsync(new { work.Key }, http.RequestAborted);
@@ -93,14 +92,13 @@ internal static class OurProgram
         return 0;
     }
 
-    private static Func<string, RunPlan> FiveStepsInARow() =>
-        text =>
-        {
-            var builder = Plan.Named("peers");
-            for (var step = 1; step <= Rows.Steps; step++)
-                builder.Step($"s{step}", AgentType, new StepText(text), after: step == 1 ? [] : [$"s{step - 1}"]);
-            return builder.Build();
-        };
+    public static RunPlan FiveStepsInARow(string text)
+    {
+        var builder = Plan.Named("peers");
+        for (var step = 1; step <= Rows.Steps; step++)
+            builder.Step($"s{step}", AgentType, new StepText(text), after: step == 1 ? [] : [$"s{step - 1}"]);
+        return builder.Build();
+    }
 
     private static string Get(string name) =>
         Environment.GetEnvironmentVariable(name) ?? throw new InvalidOperationException($"{name} is not set.");

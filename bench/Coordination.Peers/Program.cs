@@ -8,17 +8,18 @@ using Coordination.Testing;
 const string Usage = """
     usage: bench/peers.sh [--rounds N] [--seconds N] [--in-flight a,b] [--contenders a,b] [--stored N]
            bench/peers.sh --minutes N
-           bench/peers.sh teams [--rounds N] [--seconds N]
+           bench/peers.sh teams|waiting [--rounds N] [--seconds N]
 
       --rounds N      each measures every contender once (default 5)
       --seconds N     length of a window (default 8)
       --in-flight     callers at the same time (default 1,64,256)
       --contenders    of coordination, coordination-effect, coordination-model, restate-calls, restate-inside, dbos (default: all)
       --stored N      measures coordination-stored, too: with N finished runs in its database
-      --minutes N     instead of all that: 1,000 runs of ours at the same time for so long, and what memory they take
+      --minutes N     instead of all that: 1,000 runs of ours at the same time for so long, and the memory of host and agent
       teams           instead: runs of ours whose agent has a team's own logins, beside those that all agents share
+      waiting         instead: how late a client without a broker hears that its run is over; needs pgbouncer
 
-    Others' packages come from npm and need Node.js 20.19 or later; teams does not. Servers are started for the run and removed after it.
+    Others' packages come from npm and need Node.js 20.19 or later; the last three do not. Servers are started for the run and removed after it.
     """;
 
 using var ending = new CancellationTokenSource();
@@ -32,15 +33,15 @@ if (args is [OurProgram.Argument])
 
 var (rounds, seconds, levels, stored, minutes) = (5, 8, new[] { 1, 64, 256 }, 0, 0);
 var names = Contender.All.Where(one => !one.HasStored).Select(one => one.Name).ToArray();
-var isForTeams = args is ["teams", ..];
-for (var i = isForTeams ? 1 : 0; i < args.Length; i += 2)
+var subject = args is ["teams" or "waiting", ..] ? args[0] : null;
+for (var i = subject is null ? 0 : 1; i < args.Length; i += 2)
 {
     var value = i + 1 < args.Length ? args[i + 1] : "";
     var isGood = args[i] switch
     {
         "--rounds" => int.TryParse(value, out rounds) && rounds > 0,
         "--seconds" => int.TryParse(value, out seconds) && seconds > 0,
-        _ when isForTeams => false,
+        _ when subject is not null => false,
         "--stored" => int.TryParse(value, out stored) && stored > 0,
         "--minutes" => int.TryParse(value, out minutes) && minutes > 0,
         "--in-flight" => Numbers(value, out levels),
@@ -53,19 +54,26 @@ for (var i = isForTeams ? 1 : 0; i < args.Length; i += 2)
         return args[i] == "--help" ? 0 : 2;
     }
 }
+if (subject == "waiting" && Pooler.Program is null)
+{
+    Console.Error.WriteLine("waiting needs PgBouncer, which is not installed: apt-get install pgbouncer");
+    return 2;
+}
 
 var others = Path.Combine(AppContext.BaseDirectory, "others");
 var output = Console.Out;
 Console.SetOut(Console.Error);
 await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ending.Token, hostNetwork: true);
 await using var postgres = await TestServers.StartDedicatedPostgresAsync(ending.Token, durable: true, hostNetwork: true);
-if (isForTeams)
+if (subject == "teams")
     return await TeamCost.MeasureAsync(rabbit, postgres, rounds, TimeSpan.FromSeconds(seconds), output, ending.Token) ? 0 : 1;
-if (minutes > 0)
+if (subject == "waiting")
 {
-    await LongRun.MeasureAsync(rabbit, postgres, others, TimeSpan.FromMinutes(minutes), output, ending.Token);
+    await Waiting.MeasureAsync(rabbit, postgres, rounds, TimeSpan.FromSeconds(seconds), output, ending.Token);
     return 0;
 }
+if (minutes > 0)
+    return await LongRun.MeasureAsync(rabbit, postgres, TimeSpan.FromMinutes(minutes), output, ending.Token) ? 0 : 1;
 if (stored > 0)
     names = [.. names, Contender.Stored.Name];
 var database = await postgres.ProcessIdAsync(ending.Token);

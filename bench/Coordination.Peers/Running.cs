@@ -84,7 +84,7 @@ internal sealed class Running : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts our host and our agent, a process each.</summary>
+    /// <summary>Starts our host and then our agent, a process each.</summary>
     public static async Task<Running> StartAsync(Installation installation, PostgresServer postgres, CancellationToken ct)
     {
         var rows = (await RowsAsync(postgres, ct)).ConnectionString;
@@ -202,9 +202,11 @@ internal sealed class Running : IAsyncDisposable
         return Process.Start(info)!;
     }
 
-    /// <summary>Memory of the contender's program, in bytes.</summary>
-    public long Memory() =>
-        File.ReadLines($"/proc/{processes[^1].Id}/status")
+    /// <summary>Resident memory of each process, in bytes, in the order of their start.</summary>
+    public long[] Memory() => [.. processes.Select(Resident)];
+
+    private static long Resident(Process process) =>
+        File.ReadLines($"/proc/{process.Id}/status")
             .Where(line => line.StartsWith("VmRSS:", StringComparison.Ordinal))
             .Select(line => long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1_024)
             .Single();

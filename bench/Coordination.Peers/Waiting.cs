@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Bench.Measuring;
+using Coordination.Bench.Report;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Coordination.Peers;
+
+/// <summary>
+/// How late a program that has only the database hears that its run is over. Counted from the last entry of the run's history, whose time the database takes within
+/// the run's last transaction. The run's <c>ended_at</c> would not do: it is the host's estimate of the database's clock, which may lag. Database and client must have one clock.
+/// </summary>
+internal static class Waiting
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
+    private static readonly Crowd[] Crowds = [new(1, Idle: 0), new(1, Idle: 1_000), new(8, Idle: 0), new(64, Idle: 0)];
+
+    public static async Task MeasureAsync(
+        RabbitServer rabbit,
+        PostgresServer postgres,
+        int rounds,
+        TimeSpan window,
+        TextWriter output,
+        CancellationToken ct
+    )
+    {
+        var installation = await Installation.SharedAsync(rabbit, postgres, ct);
+        var database = installation.Host.Database;
+        await using var running = await Running.StartAsync(installation, postgres, ct);
+        await using var pooler = await Pooler.StartAsync(database, ct);
+        await using var direct = new ServiceCollection().AddCoordinationClient(database).BuildServiceProvider();
+        await using var pooled = new ServiceCollection().AddCoordinationClient(pooler.ConnectionString).BuildServiceProvider();
+        (string Name, RunClient Runs)[] ways =
+        [
+            ("direct", direct.GetRequiredService<RunClient>()),
+            ("PgBouncer", pooled.GetRequiredService<RunClient>()),
+        ];
+        foreach (var way in ways)
+            await HearAsync(way.Runs, Crowds[^1], WarmUp, ct);
+        var cases = Crowds.SelectMany(crowd => ways.Select(way => (Crowd: crowd, Way: way, Delays: new List<double>()))).ToList();
+        for (var round = 1; round <= rounds; round++)
+        {
+            foreach (var (crowd, way, delays) in cases)
+                delays.AddRange(await DelaysAsync(database, await HearAsync(way.Runs, crowd, window, ct), ct));
+            Console.Error.WriteLine($"round {round} of {rounds}");
+        }
+
+        var table = new MarkdownTable(["connection", "in flight>", "other waits>", "runs>", "p50 ms>", "p95 ms>", "p99 ms>", "longest>"]);
+        foreach (var (crowd, way, delays) in cases)
+        {
+            double[] sorted = [.. delays.Order()];
+            string At(double share) => Percentile.Of(sorted, share).ToString("0", CultureInfo.InvariantCulture);
+            table.Add(way.Name, $"{crowd.InFlight}", $"{crowd.Idle}", $"{sorted.Length}", At(0.5), At(0.95), At(0.99), At(1));
+        }
+        await output.WriteLineAsync($"\nFrom a run's end until its client knows, {rounds} rounds:\n\n{table}");
+    }
+
+    /// <summary>Submits runs and waits for them; returns when the client heard of each.</summary>
+    private static async Task<IReadOnlyDictionary<Guid, DateTime>> HearAsync(
+        RunClient runs,
+        Crowd crowd,
+        TimeSpan window,
+        CancellationToken ct
+    )
+    {
+        var heard = new ConcurrentDictionary<Guid, DateTime>();
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task idle = Task.WhenAll(
+            Enumerable.Range(0, crowd.Idle).Select(_ => runs.WaitAsync(Guid.NewGuid(), window + Patience, over.Token))
+        );
+        var clock = Stopwatch.StartNew();
+        await Task.WhenAll(Enumerable.Range(0, crowd.InFlight).Select(_ => CallAsync()));
+        await over.CancelAsync();
+        await idle.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return heard;
+
+        async Task CallAsync()
+        {
+            while (clock.Elapsed < window)
+            {
+                var run = await runs.SubmitAsync(OurProgram.FiveStepsInARow(Load.Text), cancellationToken: ct);
+                var end = await runs.WaitAsync(run, Patience, ct);
+                heard[run] =
+                    end.Status == "completed"
+                        ? TimeProvider.System.GetUtcNow().UtcDateTime
+                        : throw new InvalidOperationException($"Run {run} is {end.Status}.");
+            }
+        }
+    }
+
+    private static async Task<List<double>> DelaysAsync(string database, IReadOnlyDictionary<Guid, DateTime> heard, CancellationToken ct)
+    {
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var command = source.CreateCommand(
+            "select run_id, max(at) from coordination.coord_v1_history where run_id = any($1) group by run_id"
+        );
+        command.Parameters.AddWithValue(heard.Keys.ToArray());
+        await using var reader = await command.ExecuteReaderAsync(ct);
+        var delays = new List<double>();
+        while (await reader.ReadAsync(ct))
+            delays.Add((heard[reader.GetGuid(0)] - reader.GetDateTime(1)).TotalMilliseconds);
+        return delays;
+    }
+
+    /// <param name="InFlight">Callers, each of whom submits again as soon as it has its result.</param>
+    /// <param name="Idle">Further waits of the same client, for runs that do not end meanwhile.</param>
+    private sealed record Crowd(int InFlight, int Idle);
+}
