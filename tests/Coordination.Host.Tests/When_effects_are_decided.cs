@@ -114,6 +114,59 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         await RefusedAsync($"{run} {key} happened", ExitCode.Failed, "is notdone");
     }
 
+    [Theory, Trait("req", "WAL-02")]
+    [InlineData("happened")]
+    [InlineData("did-not-happen")]
+    [InlineData("compensate")]
+    public async Task A_program_s_second_answer_changes_nothing_when_it_comes_after_the_run_s_end(string verdict)
+    {
+        var (run, key) = await DoubtAsync();
+        await AnswerAsync(run, key, "happened");
+        (await EndAsync(run)).Status.ShouldBe("completed");
+        var journal = (await AskAsync($"journal show {run}")).Out;
+
+        await AnswerAsync(run, key, verdict);
+
+        (await AskAsync($"journal show {run}")).Out.ShouldBe(journal);
+        (await AskAsync($"effects list --run {run} --status succeeded --json")).Json.GetArrayLength().ShouldBe(2);
+    }
+
+    [Fact, Trait("req", "WAL-02")]
+    public async Task Of_answers_that_come_at_once_after_the_run_s_end_one_counts_and_none_fails()
+    {
+        var (run, key) = await DoubtAsync();
+        await AskAsync($"runs cancel {run}");
+        await EndAsync(run);
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(n => AnswerAsync(run, key, n % 2 == 0 ? "happened" : "did-not-happen")));
+
+        (await AskAsync($"journal show {run} --json"))
+            .Json.EnumerateArray()
+            .Count(line => line.GetProperty("kind").ValueEquals("signal"))
+            .ShouldBe(1);
+        (await AskAsync($"journal verify {run}")).ExitCode.ShouldBe(ExitCode.Ok);
+    }
+
+    [Fact, Trait("req", "WAL-02")]
+    public async Task An_answer_about_an_earlier_call_does_not_settle_a_later_one()
+    {
+        var (run, key) = await DoubtAsync();
+        await AskAsync($"runs cancel {run}");
+        await EndAsync(run);
+
+        await AnswerAsync(run, key, "did-not-happen", call: 0);
+        await AnswerAsync(run, key, "happened");
+
+        await Eventually.Until(
+            async () => await post.SettlementAsync(run) is not null,
+            TimeSpan.FromSeconds(60),
+            "the run to hear of it",
+            Cancel
+        );
+        (await post.SettlementAsync(run))!.ShouldContain($"{key}:1");
+        (await AskAsync($"effects list --run {run} --status succeeded")).Out.ShouldContain(key);
+    }
+
     [Fact, Trait("req", "WAL-03")]
     public async Task A_journal_that_was_changed_is_not_whole()
     {
@@ -157,6 +210,9 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
 
     private Task<Typed> AskAsync(string command) =>
         Typed.RunAsync([], [.. command.Split(' '), "--database", post.Database], cancellationToken: Cancel);
+
+    private Task AnswerAsync(Guid run, string key, string verdict, int call = 1) =>
+        post.Runs.AnswerAsync(run, "letter", $"effect:{key}:{call}", new { verdict, result = new Receipt(17) }, "ann", Cancel);
 
     private async Task RefusedAsync(string resolve, int code, string because)
     {
@@ -237,6 +293,16 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         public int Mails(Guid run) => mails.GetValueOrDefault(run);
 
         public int Send(Guid run) => mails.AddOrUpdate(run, 1, (_, count) => count + 1);
+
+        /// <summary>What the run's history says of the answer that settled its doubt.</summary>
+        public async Task<string?> SettlementAsync(Guid run)
+        {
+            await using var source = Npgsql.NpgsqlDataSource.Create(Database);
+            await using var command = source.CreateCommand(
+                $"SELECT detail FROM coordination.coord_v1_history WHERE run_id = '{run}' AND event = 'doubt-settled'"
+            );
+            return (string?)await command.ExecuteScalarAsync(Cancel);
+        }
 
         /// <summary>What only the owner of the tables can do.</summary>
         public async Task TamperAsync(string statement)

@@ -85,12 +85,19 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     }
 
     /// <summary>Writes down what a person says of an effect, with the commit. It fails where a worker still has the step.</summary>
+    /// <exception cref="GuardFailedException">The doubt that <paramref name="effect"/> shows is over by now.</exception>
     public async Task SettleAsync(IUnitOfWork work, EffectInfo effect, EffectAnswer said, string by, CancellationToken cancellationToken)
     {
         var records = await journal.OfStepAsync(effect.RunId, effect.StepId, effect.Compensating, cancellationToken);
         if (!EffectHistory.Of(records).TryGetValue(effect.Key, out var state))
         {
             throw new InvalidOperationException($"Effect {effect.Key} of run {effect.RunId} has no journal any more.");
+        }
+
+        // What is settled stays so: "did not happen" would free a business effect that was made.
+        if (!IsInDoubt(Words.Of(state.Status)) || state.Calls != effect.Calls)
+        {
+            throw new GuardFailedException(Changed);
         }
 
         Write(

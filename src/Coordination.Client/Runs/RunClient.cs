@@ -77,7 +77,7 @@ public sealed class RunClient
     public Task<IReadOnlyList<OpenQuestion>> GetQuestionsAsync(Guid? runId = null, CancellationToken cancellationToken = default) =>
         queries.QuestionsAsync(runId, cancellationToken);
 
-    /// <summary>Answers a question a step waits for; of an effect in doubt also after its run's end.</summary>
+    /// <summary>Answers a question a step waits for; of an effect in doubt also after its run's end. The first answer counts, and a later one does nothing.</summary>
     /// <param name="runId">The run.</param>
     /// <param name="stepId">The step that asked.</param>
     /// <param name="questionId">Its question.</param>
@@ -94,24 +94,17 @@ public sealed class RunClient
     )
     {
         var tenant = await TenantAsync(runId, cancellationToken);
-        await using var work = units.Create();
-        if (
+        var isSettled =
             questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
             && await queries.FindAsync(runId, cancellationToken) is { IsTerminal: true }
-            && (await new EffectClient(units).ListAsync(runId, cancellationToken: cancellationToken)).FirstOrDefault(effect =>
-                effect.QuestionId == questionId
-            )
-                is { } effect
-        )
+            && await orders.SettleOnceAsync(runId, tenant, questionId, answer, answeredBy, cancellationToken);
+        if (!isSettled)
         {
-            await orders.SettleAsync(work, tenant, effect, answer, answeredBy, cancellationToken);
-        }
-        else
-        {
+            await using var work = units.Create();
             orders.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
+            await work.CommitAsync(cancellationToken);
         }
 
-        await work.CommitAsync(cancellationToken);
         Failpoint.Hit(Failpoints.Accepted);
     }
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -8,7 +9,11 @@ namespace Coordination.Workers;
 /// <summary>What people and programs tell runs that are there, each with the commit of a unit of work.</summary>
 internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
 {
+    private const string UniqueViolation = "23505";
+    private const int MostTries = 10;
+
     private readonly LeftEffects left = new(units);
+    private readonly EffectClient effects = new(units);
 
     public void Cancel(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note, bool force, bool urgent) =>
         Send(
@@ -52,6 +57,47 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
                 StepId = stepId,
             }
         );
+
+    /// <summary>
+    /// Commits an answer about an effect whose run is over. As while a run goes on, the first answer counts: a later one, or one about an earlier call, does nothing.
+    /// </summary>
+    /// <returns>False where the question is about no effect of the run.</returns>
+    public async Task<bool> SettleOnceAsync(
+        Guid runId,
+        string tenant,
+        string questionId,
+        object answer,
+        string answeredBy,
+        CancellationToken cancellationToken
+    )
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var all = await effects.ListAsync(runId, limit: int.MaxValue, cancellationToken: cancellationToken);
+            var effect = all.FirstOrDefault(one =>
+                questionId.StartsWith($"{InputRequired.EffectQuestion}{one.Key}:", StringComparison.Ordinal)
+            );
+            if (effect is null || effect.QuestionId != questionId || !LeftEffects.IsInDoubt(effect.Status))
+            {
+                return effect is not null;
+            }
+
+            try
+            {
+                await using var work = units.Create();
+                await SettleAsync(work, tenant, effect, answer, answeredBy, cancellationToken);
+                await work.CommitAsync(cancellationToken);
+                return true;
+            }
+            catch (Exception error)
+                when (tries < MostTries
+                    && error is GuardFailedException { Guard: LeftEffects.Changed } or DbException { SqlState: UniqueViolation }
+                )
+            {
+                // Somebody else wrote to the journal at the same moment: the next look shows whether the doubt is left.
+            }
+        }
+    }
 
     /// <summary>Writes down what a person says of an effect whose run is over, and tells the run.</summary>
     public async Task SettleAsync(
