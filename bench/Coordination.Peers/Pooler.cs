@@ -9,7 +9,9 @@ internal sealed class Pooler : IAsyncDisposable
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(10);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-pooler-");
+    private readonly CancellationTokenSource ended = new();
     private Process? process;
+    private Task watching = Task.CompletedTask;
 
     private Pooler(string connectionString) => ConnectionString = connectionString;
 
@@ -22,6 +24,9 @@ internal sealed class Pooler : IAsyncDisposable
 
     /// <summary>The same database and role, as the manual says to reach them through a pooler.</summary>
     public string ConnectionString { get; }
+
+    /// <summary>Its process is gone.</summary>
+    public CancellationToken Ended => ended.Token;
 
     public static async Task<Pooler> StartAsync(string database, CancellationToken ct)
     {
@@ -50,6 +55,7 @@ internal sealed class Pooler : IAsyncDisposable
                 ct
             );
             pooler.process = Process.Start(Program!, ["--quiet", settings]);
+            pooler.watching = pooler.WatchAsync();
             await Eventually.Until(() => pooler.AnswersAsync(ct), StartLimit, "PgBouncer to answer", ct);
             return pooler;
         }
@@ -58,6 +64,12 @@ internal sealed class Pooler : IAsyncDisposable
             await pooler.DisposeAsync();
             throw;
         }
+    }
+
+    private async Task WatchAsync()
+    {
+        await process!.WaitForExitAsync();
+        await ended.CancelAsync();
     }
 
     private async Task<bool> AnswersAsync(CancellationToken ct)
@@ -72,9 +84,10 @@ internal sealed class Pooler : IAsyncDisposable
         if (process is not null)
         {
             process.Kill();
-            await process.WaitForExitAsync();
+            await watching;
             process.Dispose();
         }
+        ended.Dispose();
         folder.Delete(recursive: true);
     }
 }

@@ -197,6 +197,8 @@ internal sealed class Running : IAsyncDisposable
             UseShellExecute = false,
             RedirectStandardOutput = true,
         };
+        // A process of .NET that is killed would leave the sockets of its diagnostics behind.
+        info.Environment["DOTNET_EnableDiagnostics"] = "0";
         foreach (var (name, value) in environment)
             info.Environment[name] = value;
         return Process.Start(info)!;

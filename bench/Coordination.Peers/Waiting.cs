@@ -20,7 +20,8 @@ internal static class Waiting
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
     private static readonly Crowd[] Crowds = [new(1, Idle: 0), new(1, Idle: 1_000), new(8, Idle: 0), new(64, Idle: 0)];
 
-    public static async Task MeasureAsync(
+    /// <summary>False where the pooler has ended: then there are no figures.</summary>
+    public static async Task<bool> MeasureAsync(
         RabbitServer rabbit,
         PostgresServer postgres,
         int rounds,
@@ -35,30 +36,53 @@ internal static class Waiting
         await using var pooler = await Pooler.StartAsync(database, ct);
         await using var direct = new ServiceCollection().AddCoordinationClient(database).BuildServiceProvider();
         await using var pooled = new ServiceCollection().AddCoordinationClient(pooler.ConnectionString).BuildServiceProvider();
-        (string Name, RunClient Runs)[] ways =
-        [
-            ("direct", direct.GetRequiredService<RunClient>()),
-            ("PgBouncer", pooled.GetRequiredService<RunClient>()),
-        ];
-        foreach (var way in ways)
-            await HearAsync(way.Runs, Crowds[^1], WarmUp, ct);
-        var cases = Crowds.SelectMany(crowd => ways.Select(way => (Crowd: crowd, Way: way, Delays: new List<double>()))).ToList();
-        for (var round = 1; round <= rounds; round++)
+        Way[] ways = [new("direct", direct.GetRequiredService<RunClient>()), new("PgBouncer", pooled.GetRequiredService<RunClient>())];
+        var delays = new List<(Crowd Crowd, Way Way, double Milliseconds)>();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, pooler.Ended);
+        try
         {
-            foreach (var (crowd, way, delays) in cases)
-                delays.AddRange(await DelaysAsync(database, await HearAsync(way.Runs, crowd, window, ct), ct));
-            Console.Error.WriteLine($"round {round} of {rounds}");
+            Console.Error.WriteLine("warming up");
+            foreach (var way in ways)
+                await HearAsync(way.Runs, Crowds[^1], WarmUp, either.Token);
+            for (var round = 1; round <= rounds; round++)
+            {
+                Console.Error.WriteLine($"round {round} of {rounds}");
+                // Neither way is always the first.
+                foreach (var (crowd, way) in Cases(round % 2 == 1 ? ways : ways.Reverse()))
+                {
+                    var heard = await HearAsync(way.Runs, crowd, window, either.Token);
+                    delays.AddRange((await DelaysAsync(database, heard, ct)).Select(delay => (crowd, way, delay)));
+                }
+            }
+        }
+        catch (Exception) when (pooler.Ended.IsCancellationRequested && !ct.IsCancellationRequested)
+        {
+            Console.Error.WriteLine("VOID: PgBouncer has ended.");
+            return false;
         }
 
-        var table = new MarkdownTable(["connection", "in flight>", "other waits>", "runs>", "p50 ms>", "p95 ms>", "p99 ms>", "longest>"]);
-        foreach (var (crowd, way, delays) in cases)
+        var table = new MarkdownTable([
+            "connection",
+            "in flight>",
+            "other waits>",
+            "runs>",
+            "p50 ms>",
+            "p95 ms>",
+            "p99 ms>",
+            "longest ms>",
+        ]);
+        foreach (var (crowd, way) in Cases(ways))
         {
-            double[] sorted = [.. delays.Order()];
+            double[] sorted = [.. delays.Where(one => one.Crowd == crowd && one.Way == way).Select(one => one.Milliseconds).Order()];
             string At(double share) => Percentile.Of(sorted, share).ToString("0", CultureInfo.InvariantCulture);
             table.Add(way.Name, $"{crowd.InFlight}", $"{crowd.Idle}", $"{sorted.Length}", At(0.5), At(0.95), At(0.99), At(1));
         }
-        await output.WriteLineAsync($"\nFrom a run's end until its client knows, {rounds} rounds:\n\n{table}");
+        await output.WriteLineAsync($"\nFrom a run's end until its client knows:\n\n{table}");
+        return true;
     }
+
+    private static IEnumerable<(Crowd Crowd, Way Way)> Cases(IEnumerable<Way> ways) =>
+        Crowds.SelectMany(crowd => ways.Select(way => (crowd, way)));
 
     /// <summary>Submits runs and waits for them; returns when the client heard of each.</summary>
     private static async Task<IReadOnlyDictionary<Guid, DateTime>> HearAsync(
@@ -70,13 +94,13 @@ internal static class Waiting
     {
         var heard = new ConcurrentDictionary<Guid, DateTime>();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task idle = Task.WhenAll(
-            Enumerable.Range(0, crowd.Idle).Select(_ => runs.WaitAsync(Guid.NewGuid(), window + Patience, over.Token))
-        );
+        Task[] idle = [.. Enumerable.Range(0, crowd.Idle).Select(_ => runs.WaitAsync(Guid.NewGuid(), window + Patience, over.Token))];
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, crowd.InFlight).Select(_ => CallAsync()));
+        if (Array.Find(idle, wait => wait.IsCompleted) is { } early)
+            throw new InvalidOperationException("A wait that should have lasted has ended.", early.Exception);
         await over.CancelAsync();
-        await idle.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(idle).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return heard;
 
         async Task CallAsync()
@@ -104,8 +128,12 @@ internal static class Waiting
         var delays = new List<double>();
         while (await reader.ReadAsync(ct))
             delays.Add((heard[reader.GetGuid(0)] - reader.GetDateTime(1)).TotalMilliseconds);
-        return delays;
+        return delays.Count == heard.Count && delays.All(delay => delay >= 0)
+            ? delays
+            : throw new InvalidOperationException("A run has no history, or the database's clock is ahead of this one.");
     }
+
+    private sealed record Way(string Name, RunClient Runs);
 
     /// <param name="InFlight">Callers, each of whom submits again as soon as it has its result.</param>
     /// <param name="Idle">Further waits of the same client, for runs that do not end meanwhile.</param>
