@@ -8,6 +8,7 @@ namespace Coordination.Faults.Tests;
 [Trait("req", "BKP-01")]
 public sealed class A_common_day
 {
+    private static readonly bool IsLong = Environment.GetEnvironmentVariable("COORDINATION_FAULTS") == "long";
     private static readonly Guid Run = new("0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55");
     private static readonly DateTimeOffset At = DateTimeOffset.UnixEpoch;
 
@@ -15,7 +16,9 @@ public sealed class A_common_day
     [Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("run", "alone"), Trait("long", "day")]
     public async Task Fails_no_run()
     {
-        var report = await new DaySuite(DaySettings.Short, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
+        var settings = IsLong ? DaySettings.Full : DaySettings.Short;
+
+        var report = await new DaySuite(settings, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             TestContext.Current.CancellationToken
         );
 

@@ -58,7 +58,10 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
             Environment = With("SIMULATION_SEEDS", "20000"),
         },
         new("versions", "processes of the released version beside today's", Faults, Part.Where("long=versions")),
-        new("day", "workers away, too few and of two versions", Faults, Part.Where("long=day")),
+        new("day", "workers away, too few and of two versions", Faults, Part.Where("long=day"))
+        {
+            Environment = With("COORDINATION_FAULTS", "long"),
+        },
         new(
             "compose",
             "the manual's commands that need Docker Compose or minutes",
