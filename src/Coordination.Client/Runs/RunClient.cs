@@ -77,7 +77,8 @@ public sealed class RunClient
     public Task<IReadOnlyList<OpenQuestion>> GetQuestionsAsync(Guid? runId = null, CancellationToken cancellationToken = default) =>
         queries.QuestionsAsync(runId, cancellationToken);
 
-    /// <summary>Answers a question a step waits for; of an effect in doubt also after its run's end. The first answer counts, and a later one does nothing.</summary>
+    /// <summary>Answers a question a step waits for; of an effect in doubt also after its run's end.</summary>
+    /// <remarks>One answer counts, and others do nothing: the one that the run reads first, or after its end the one that is committed first.</remarks>
     /// <param name="runId">The run.</param>
     /// <param name="stepId">The step that asked.</param>
     /// <param name="questionId">Its question.</param>

@@ -59,7 +59,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
         );
 
     /// <summary>
-    /// Commits an answer about an effect whose run is over. As while a run goes on, the first answer counts: a later one, or one about an earlier call, does nothing.
+    /// Commits an answer about an effect whose run is over. The first answer counts: a later one, or one about an earlier call, does nothing.
     /// </summary>
     /// <returns>False where the question is about no effect of the run.</returns>
     public async Task<bool> SettleOnceAsync(
