@@ -21,7 +21,7 @@ internal static class Comparison
         var names = options.Names;
         var database = await postgres.ProcessIdAsync(ct);
         string? filled = null;
-        var windows = new List<(string Name, int InFlight, int Round, Window Window)>();
+        var windows = new List<Measured>();
         for (var round = 0; round < options.Rounds; round++)
         {
             // Each round begins with another one, so that none always runs on a warmer or quieter machine.
@@ -46,7 +46,8 @@ internal static class Comparison
                 foreach (var inFlight in options.InFlight)
                 {
                     var window = await load.MeasureAsync(inFlight, TimeSpan.FromSeconds(2), options.Window, ct);
-                    windows.Add((name, inFlight, round, window));
+                    var images = await running.Rows.ShareOfImagesAsync(window.Log.From, window.Log.To, ct);
+                    windows.Add(new Measured(name, inFlight, round, window, window.LogBytes * (1 - images)));
                     Console.Error.WriteLine(
                         $"round {round + 1}: {name}, {inFlight} in flight: {window.PerSecond:0} a second, p50 {window.P50:0} ms, CPU {window.ProgramMs:0.0} + {window.DatabaseMs:0.0} ms"
                     );
@@ -60,7 +61,7 @@ internal static class Comparison
         return true;
     }
 
-    private static void Print(List<(string Name, int InFlight, int Round, Window Window)> windows, Options options, TextWriter output)
+    private static void Print(List<Measured> windows, Options options, TextWriter output)
     {
         foreach (var inFlight in options.InFlight)
         {
@@ -76,12 +77,14 @@ internal static class Comparison
                 "database's>",
                 "commits>",
                 "log kB>",
+                "without images>",
             ]);
             foreach (var name in options.Names)
             {
                 var own = windows.Where(one => one.Name == name && one.InFlight == inFlight).ToList();
                 // Compared round by round: what a machine does to one it does to the others.
                 var ratios = own.Select(one => Ours(one.Round, inFlight) / one.Window.PerSecond).Where(double.IsFinite).ToList();
+                var lean = own.Select(one => one.LogBytesWithoutImages / 1024).Where(double.IsFinite).ToList();
                 string Median(Func<Window, double> value, string format) =>
                     Percentile.Median(own.Select(one => value(one.Window))).ToString(format, CultureInfo.InvariantCulture);
                 table.Add(
@@ -95,14 +98,17 @@ internal static class Comparison
                     Median(window => window.ProgramMs, "0.0"),
                     Median(window => window.DatabaseMs, "0.0"),
                     Median(window => window.Commits, "0.0"),
-                    Median(window => window.LogBytes / 1024, "0.0")
+                    Median(window => window.LogBytes / 1024, "0.0"),
+                    lean.Count == 0 ? "-" : Percentile.Median(lean).ToString("0.0", CultureInfo.InvariantCulture)
                 );
             }
             output.WriteLine($"\n{inFlight} in flight, {options.Rounds} rounds:\n\n{table}");
         }
 
         double Ours(int round, int inFlight) =>
-            windows.Find(one => one.Name == "coordination" && one.Round == round && one.InFlight == inFlight).Window?.PerSecond
+            windows.Find(one => one.Name == "coordination" && one.Round == round && one.InFlight == inFlight)?.Window.PerSecond
             ?? double.NaN;
     }
+
+    private sealed record Measured(string Name, int InFlight, int Round, Window Window, double LogBytesWithoutImages);
 }

@@ -48,7 +48,8 @@ internal sealed class Load(Running contender, int? database) : IDisposable
             program * 1_000 / count,
             server * 1_000 / count,
             (commitsAfter - commits) / count,
-            (logAfter - log) / count
+            (logAfter - log) / count,
+            (log, logAfter)
         );
 
         async Task CallAsync()
@@ -92,6 +93,7 @@ internal sealed class Load(Running contender, int? database) : IDisposable
 /// <param name="DatabaseMs">Of that PostgreSQL's processes.</param>
 /// <param name="Commits">Transactions that wrote something.</param>
 /// <param name="LogBytes">Growth of PostgreSQL's write-ahead log.</param>
+/// <param name="Log">Where in that log the window lies.</param>
 internal sealed record Window(
     double PerSecond,
     double P50,
@@ -101,7 +103,8 @@ internal sealed record Window(
     double ProgramMs,
     double DatabaseMs,
     double Commits,
-    double LogBytes
+    double LogBytes,
+    (long From, long To) Log
 );
 
 internal static class Machine

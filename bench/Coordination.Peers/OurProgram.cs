@@ -31,13 +31,14 @@ internal static class OurProgram
 {
     public const string Argument = "--ours";
     public const string AgentType = "rows";
-    private const int Concurrency = 256;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     public static async Task<int> RunAsync(CancellationToken ct)
     {
         var (port, broker, database) = (Get("PEER_PORT"), Get("PEER_BROKER"), Get("PEER_DATABASE"));
         var part = Enum.Parse<Part>(Get("PEER_PART"));
+        // Within a process, an answer shares its step's commit only while a place is free: twice as many places as callers.
+        var concurrency = part == Part.All ? 512 : 256;
         var builder = WebApplication.CreateSlimBuilder();
         builder
             .Logging.ClearProviders()
@@ -51,7 +52,7 @@ internal static class OurProgram
                 return;
             c.AddRuns(runs =>
             {
-                runs.Concurrency = Concurrency;
+                runs.Concurrency = concurrency;
                 // Apart, the first plans may be here before the agent has announced itself.
                 runs.AgentTypes.Add(AgentType);
             });
@@ -60,7 +61,7 @@ internal static class OurProgram
         builder.Services.AddSingleton(new Rows(Get("PEER_ROWS")));
         void Add<T>()
             where T : class, IAgent<StepText, StepText> =>
-            builder.Services.AddAgent<T>(AgentType, agent => agent.Concurrency = Concurrency);
+            builder.Services.AddAgent<T>(AgentType, agent => agent.Concurrency = concurrency);
         Action add = Enum.Parse<AgentWork>(Get("PEER_WORK")) switch
         {
             AgentWork.Effect => Add<EffectAgent>,

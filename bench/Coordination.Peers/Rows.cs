@@ -42,6 +42,25 @@ internal sealed class Rows(string database) : IAsyncDisposable
         return (reader.GetInt64(0), reader.GetInt64(1));
     }
 
+    /// <summary>The share of a stretch of the log that is images of whole pages; NaN where a checkpoint has removed the stretch.</summary>
+    public async Task<double> ShareOfImagesAsync(long from, long to, CancellationToken ct)
+    {
+        await ExecuteAsync("create extension if not exists pg_walinspect with schema public", ct);
+        await using var command = source.CreateCommand(
+            "select coalesce(sum(fpi_size), 0)::float8 from public.pg_get_wal_stats('0/0'::pg_lsn + $1, '0/0'::pg_lsn + $2)"
+        );
+        command.Parameters.AddWithValue((decimal)from);
+        command.Parameters.AddWithValue((decimal)to);
+        try
+        {
+            return (double)(await command.ExecuteScalarAsync(ct))! / (to - from);
+        }
+        catch (PostgresException removed) when (removed.SqlState == PostgresErrorCodes.UndefinedFile)
+        {
+            return double.NaN;
+        }
+    }
+
     public ValueTask DisposeAsync() => source.DisposeAsync();
 
     private async Task ExecuteAsync(string sql, CancellationToken ct)
