@@ -167,6 +167,38 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         (await AskAsync($"effects list --run {run} --status succeeded")).Out.ShouldContain(key);
     }
 
+    [Fact, Trait("req", "WAL-02")]
+    public async Task An_answer_about_no_effect_is_refused_after_the_run_s_end_and_leaves_the_doubt_to_the_right_one()
+    {
+        var (run, key) = await DoubtAsync();
+        await AskAsync($"runs cancel {run}");
+        await EndAsync(run);
+
+        var refusal = await Should.ThrowAsync<ArgumentException>(() => AnswerAsync(run, "MISTYPED", "happened"));
+        await AnswerAsync(run, key, "happened");
+
+        refusal.Message.ShouldContain($"effect:{key}:1");
+        await Eventually.Until(
+            async () => await post.SettlementAsync(run) is not null,
+            TimeSpan.FromSeconds(60),
+            "the run to hear of it",
+            Cancel
+        );
+        (await post.SettlementAsync(run))!.ShouldContain($"{key}:1");
+    }
+
+    [Theory]
+    [InlineData("questionId", null, "yes")]
+    [InlineData("answer", "approve", null)]
+    public async Task An_answer_that_lacks_a_part_is_refused_with_its_name(string lacking, string? question, string? answer)
+    {
+        var refusal = await Should.ThrowAsync<ArgumentNullException>(() =>
+            post.Runs.AnswerAsync(Guid.NewGuid(), "letter", question!, answer!, "ann", Cancel)
+        );
+
+        refusal.ParamName.ShouldBe(lacking);
+    }
+
     [Fact, Trait("req", "WAL-03")]
     public async Task A_journal_that_was_changed_is_not_whole()
     {

@@ -85,6 +85,7 @@ public sealed class RunClient
     /// <param name="answer">Serialized by the agents' JSON rules (camelCase).</param>
     /// <param name="answeredBy">Who answers, for the record.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <exception cref="ArgumentException">A part is missing, or the run is over and has no such effect; the message names the one in doubt.</exception>
     public async Task AnswerAsync(
         Guid runId,
         string stepId,
@@ -94,11 +95,13 @@ public sealed class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        ArgumentNullException.ThrowIfNull(questionId);
+        ArgumentNullException.ThrowIfNull(answer);
         var tenant = await TenantAsync(runId, cancellationToken);
         var isSettled =
             questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
             && await queries.FindAsync(runId, cancellationToken) is { IsTerminal: true }
-            && await orders.SettleOnceAsync(runId, tenant, questionId, answer, answeredBy, cancellationToken);
+            && await orders.SettleOnceAsync(runId, tenant, stepId, questionId, answer, answeredBy, cancellationToken);
         if (!isSettled)
         {
             await using var work = units.Create();

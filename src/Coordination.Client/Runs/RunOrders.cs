@@ -61,10 +61,12 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
     /// <summary>
     /// Commits an answer about an effect whose run is over. The first answer counts: a later one, or one about an earlier call, does nothing.
     /// </summary>
-    /// <returns>False where the question is about no effect of the run.</returns>
+    /// <returns>False where the journal knows neither the question nor a doubt of the step: an agent without a journal has asked.</returns>
+    /// <exception cref="ArgumentException">The step has effects in doubt, and the question is about no effect of the run.</exception>
     public async Task<bool> SettleOnceAsync(
         Guid runId,
         string tenant,
+        string stepId,
         string questionId,
         object answer,
         string answeredBy,
@@ -77,6 +79,15 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
             var effect = all.FirstOrDefault(one =>
                 questionId.StartsWith($"{InputRequired.EffectQuestion}{one.Key}:", StringComparison.Ordinal)
             );
+            if (effect is null && all.FirstOrDefault(one => one.StepId == stepId && LeftEffects.IsInDoubt(one.Status)) is { } open)
+            {
+                // The run would take any such answer for the end of its doubt.
+                throw new ArgumentException(
+                    $"The question is about no effect of run {runId}. Step {stepId} waits for an answer to '{open.QuestionId}'.",
+                    nameof(questionId)
+                );
+            }
+
             if (effect is null || effect.QuestionId != questionId || !LeftEffects.IsInDoubt(effect.Status))
             {
                 return effect is not null;
