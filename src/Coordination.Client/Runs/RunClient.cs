@@ -85,7 +85,7 @@ public sealed class RunClient
     /// <param name="answer">Serialized by the agents' JSON rules (camelCase).</param>
     /// <param name="answeredBy">Who answers, for the record.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    /// <exception cref="ArgumentException">A part is missing, or the run is over and has no such effect; the message names the one in doubt.</exception>
+    /// <exception cref="ArgumentException">A part is missing; or the run is over, the step has an effect in doubt, and the key is unknown.</exception>
     public async Task AnswerAsync(
         Guid runId,
         string stepId,
