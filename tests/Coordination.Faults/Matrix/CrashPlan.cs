@@ -44,6 +44,8 @@ internal static class CrashPlan
         var draw = new Random(settings.Seed);
         var lives = slots.Select(_ => new List<CrashLife>()).ToList();
         var chosen = CrashPoint.All.Where(point => settings.Points.Count == 0 || settings.Points.Contains(point.Name));
+        // With no kills between, workers would freeze in step, and nobody would be awake to take over from a zombie: one of them has all the freezes.
+        var onlyZombies = settings.Points is [CrashPoint.Zombie];
         // Where there is least choice first: the others even it out.
         foreach (var point in chosen.OrderBy(point => point.Hits.SelectMany(hit => hit.Places).Distinct().Count()))
         {
@@ -54,7 +56,7 @@ internal static class CrashPlan
                 var slot = Enumerable
                     .Range(0, slots.Count)
                     .Where(s => hit.Places.Contains(slots[s]))
-                    .MinBy(s => (lives[s].Count, draw.Next()));
+                    .MinBy(s => (onlyZombies ? s : lives[s].Count, draw.Next()));
                 var passes = slots[slot] == Place.Host && hit.Failpoint != CrashPoint.AtAnyTime ? hit.Passes * HostIsBusier : hit.Passes;
                 lives[slot]
                     .Add(

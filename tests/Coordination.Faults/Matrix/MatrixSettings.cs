@@ -40,12 +40,13 @@ public sealed record MatrixSettings
 
     public static MatrixSettings Short => new();
 
-    /// <summary>Where a planted bug shows for certain, in a minute or two.</summary>
+    /// <summary>Where a planted bug shows, within three minutes.</summary>
     public static MatrixSettings Finding(string bug) =>
         new()
         {
             Bug = bug,
-            Kills = 5,
+            // A zombie does harm only with some classes of effect, and chance decides in which it is frozen.
+            Kills = bug == "no-fence" ? 10 : 5,
             Runs = 40,
             // It may well come to no rest.
             Patience = TimeSpan.FromSeconds(20),
