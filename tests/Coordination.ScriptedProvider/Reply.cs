@@ -1,0 +1,112 @@
+namespace Coordination.Testing.Providers;
+
+/// <summary>What a script answers, in any wire format. Items keep their order wherever the format has one.</summary>
+public sealed record Reply
+{
+    public IReadOnlyList<ReplyItem> Items { get; init; } = [];
+
+    public Finish Finish { get; init; }
+
+    public Usage Usage { get; init; } = new(Input: 100, Output: 20);
+
+    /// <summary>The name of the answering model, such as a dated version. By default, the requested name.</summary>
+    public string? Model { get; init; }
+
+    /// <summary>An HTTP error to send instead of an answer.</summary>
+    public ProviderError? Failure { get; init; }
+
+    /// <summary>The Retry-After header, rounded up to whole seconds.</summary>
+    public TimeSpan? RetryAfter { get; init; }
+
+    public static Reply Of(params IEnumerable<ReplyItem> items) => new() { Items = [.. items] };
+
+    public static Reply Text(string text) => Of(new TextItem(text));
+
+    public static Reply ToolCall(string name, string arguments = "{}") => Of(new ToolCallItem(name, arguments));
+
+    public static Reply Refusal(string text) => Text(text) with { Finish = Finish.Refused };
+
+    public static Reply Truncated(string text) => Text(text) with { Finish = Finish.Truncated };
+
+    public static Reply Filtered() => new() { Finish = Finish.Filtered };
+
+    public static Reply Error(ProviderError error, TimeSpan? retryAfter = null) => new() { Failure = error, RetryAfter = retryAfter };
+}
+
+/// <summary>Why the model stopped.</summary>
+public enum Finish
+{
+    Complete,
+
+    /// <summary>The answer reached the limit of output tokens.</summary>
+    Truncated,
+
+    /// <summary>The model declined. The reply's text is its explanation.</summary>
+    Refused,
+
+    /// <summary>A content filter ended the answer. Anthropic reports this as a refusal.</summary>
+    Filtered,
+}
+
+/// <summary>An HTTP error. Each provider has its own status and body for it.</summary>
+public enum ProviderError
+{
+    /// <summary>OpenAI: 429 insufficient_quota. Anthropic: 400, "credit balance is too low".</summary>
+    QuotaExhausted,
+
+    /// <summary>429.</summary>
+    RateLimited,
+
+    /// <summary>400. OpenAI: context_length_exceeded. Anthropic: "prompt is too long".</summary>
+    ContextTooLong,
+
+    /// <summary>404.</summary>
+    ModelNotFound,
+
+    /// <summary>500.</summary>
+    ServerError,
+
+    /// <summary>OpenAI: 503. Anthropic: 529.</summary>
+    Overloaded,
+}
+
+/// <summary>Token counts. <paramref name="Input"/> includes the cached tokens; Anthropic's format subtracts them on the wire.</summary>
+public sealed record Usage(int Input, int Output)
+{
+    public int CachedInput { get; init; }
+
+    /// <summary>Input tokens written to the cache. Only Anthropic reports them.</summary>
+    public int CacheCreation { get; init; }
+
+    /// <summary>Output tokens spent on reasoning. Only the OpenAI formats report them here.</summary>
+    public int Reasoning { get; init; }
+}
+
+/// <summary>A part of a reply. A format leaves out the items it cannot express: Chat Completions has only text and tool calls.</summary>
+public abstract record ReplyItem;
+
+public sealed record TextItem(string Text) : ReplyItem
+{
+    /// <summary>Web pages that the whole text cites.</summary>
+    public IReadOnlyList<WebSource> Citations { get; init; } = [];
+}
+
+/// <summary>A function call. The OpenAI formats pass on any text as arguments; Anthropic's needs JSON.</summary>
+public sealed record ToolCallItem(string Name, string Arguments = "{}") : ReplyItem;
+
+/// <summary>A signed thinking block, or a reasoning item with this summary.</summary>
+public sealed record ReasoningItem(string Text) : ReplyItem;
+
+/// <summary>A redacted thinking block, or a reasoning item without a summary.</summary>
+public sealed record RedactedReasoningItem : ReplyItem;
+
+/// <summary>A web search that the provider ran itself.</summary>
+public sealed record WebSearchItem(string Query) : ReplyItem
+{
+    public IReadOnlyList<WebSource> Results { get; init; } = [];
+}
+
+/// <summary>Code that the provider ran itself. Responses only.</summary>
+public sealed record CodeInterpreterItem(string Code, string Logs) : ReplyItem;
+
+public sealed record WebSource(string Url, string Title);
