@@ -45,6 +45,9 @@ public sealed class The_page_about_one_process : IAsyncDisposable
         await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, ct)).Count == 1, Soon, "the question", ct);
         (await runs.GetQuestionsAsync(Guid.NewGuid(), ct)).ShouldBeEmpty();
 
+        // This process has no monitor, and none of its views.
+        await Should.ThrowAsync<ArgumentException>(runs.AnswerAsync(run, "write", "post", "yes", "ana", ct));
+
         foreach (var asked in await runs.GetQuestionsAsync())
         {
             var answer = ask(asked.Question);

@@ -266,6 +266,8 @@ public sealed class Street : IAsyncLifetime
 
         public async Task<Parcel> ExecuteAsync(Parcel input, AgentContext context, CancellationToken cancellationToken)
         {
+            if (input.Note == "ask")
+                context.Ask<bool>("pay", "Pay?");
             if (context.AgentType == "blue-work")
                 await street.Gate(context.RunId).Task.WaitAsync(cancellationToken);
             return await context.Effect(Pay, input, (_, _) => Task.FromResult(input), decision: context.Decision);

@@ -215,6 +215,15 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
             );
     }
 
+    private sealed class Asker : IAgent<Payment, Payment>
+    {
+        public static readonly string Draft = new('x', 3_000);
+        public static readonly string Text = $"Post this?\r\n{Draft}\nYours";
+
+        public Task<Payment> ExecuteAsync(Payment input, AgentContext context, CancellationToken cancellationToken) =>
+            Task.FromResult(context.Ask<bool>("approval:post#2", Text) ? input : new Payment(0));
+    }
+
     private sealed class Payer(Parliament parliament) : IAgent<Payment, Payment>
     {
         private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Tier = "T1" };
@@ -267,11 +276,11 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
             builder.Services.AddSingleton(this);
             foreach (var name in Names)
                 builder.Services.AddVoter<Voter>(name);
-            builder.Services.AddAgent<Payer>("pay");
+            builder.Services.AddAgent<Payer>("pay").AddAgent<Asker>("asker");
             host = builder.Build();
             await host.StartAsync(Cancel);
             await Eventually.Until(
-                async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 4,
+                async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 5,
                 Patience,
                 "all agent types to be announced",
                 Cancel

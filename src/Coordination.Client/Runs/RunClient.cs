@@ -85,7 +85,10 @@ public sealed class RunClient
     /// <param name="answer">Serialized by the agents' JSON rules (camelCase).</param>
     /// <param name="answeredBy">Who answers, for the record.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    /// <exception cref="ArgumentException">A part is missing; or the run is over, the step has an effect in doubt, and the key is unknown.</exception>
+    /// <exception cref="ArgumentException">
+    /// A part is missing; the answer is not of the type that the question asks for; or the run is over, the step has an effect in doubt, and the key is unknown.
+    /// A team's login cannot read the question: there the host refuses an answer of the wrong type, and says so in the run's history.
+    /// </exception>
     public async Task AnswerAsync(
         Guid runId,
         string stepId,
@@ -97,6 +100,15 @@ public sealed class RunClient
     {
         ArgumentNullException.ThrowIfNull(questionId);
         ArgumentNullException.ThrowIfNull(answer);
+        var asked = await queries.AskedAsync([runId], cancellationToken);
+        if (
+            asked.GetValueOrDefault((runId, stepId, questionId)) is { } question
+            && AnswerCheck.Mismatch(question, RunOrders.JsonOf(answer)) is { } mismatch
+        )
+        {
+            throw new ArgumentException($"The answer does not fit question '{questionId}', which stays open. {mismatch}", nameof(answer));
+        }
+
         var tenant = await TenantAsync(runId, cancellationToken);
         var isSettled =
             questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)

@@ -49,7 +49,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
                 RunId = runId,
                 StepId = stepId,
                 QuestionId = questionId,
-                Answer = JsonSerializer.SerializeToElement(answer, answer.GetType(), AgentJson.Options),
+                Answer = JsonOf(answer),
                 AnsweredBy = answeredBy,
             },
             About(runId, tenant) with
@@ -121,7 +121,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
     )
     {
         var said =
-            EffectAnswer.Read(JsonSerializer.SerializeToElement(answer, answer.GetType(), AgentJson.Options))
+            EffectAnswer.Read(JsonOf(answer))
             ?? throw new ArgumentException("Say happened, did-not-happen or compensate as verdict.", nameof(answer));
         await left.SettleAsync(work, effect, said, answeredBy, cancellationToken);
         Answer(work, effect.RunId, tenant, effect.StepId, effect.QuestionId, answer, answeredBy);
@@ -146,6 +146,9 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
 
         work.Send(Team.SentBy(sentBy, ContractOutgoing.To(Wire.RunsEndpoint, message, envelope) with { Urgent = urgent }));
     }
+
+    /// <summary>Serializes an answer as the agent will get it.</summary>
+    public static JsonElement JsonOf(object answer) => JsonSerializer.SerializeToElement(answer, answer.GetType(), AgentJson.Options);
 
     private Envelope About(Guid runId, string tenant) => envelopes.Root(runId, tenant) with { RunId = runId };
 }

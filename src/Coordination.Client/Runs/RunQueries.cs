@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
 namespace Coordination.Workers;
@@ -159,6 +160,44 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         );
 
     private const int MostQuestions = 1_000;
+
+    /// <summary>Reads the open questions of these runs as their agents sent them; none where the login may not read them.</summary>
+    public async Task<IReadOnlyDictionary<(Guid RunId, string StepId, string QuestionId), InputRequired>> AskedAsync(
+        Guid[] runIds,
+        CancellationToken cancellationToken
+    )
+    {
+        IEnumerable<InputRequired>? asked;
+        try
+        {
+            // The view comes with the monitor's tables. A process that hosts runs without them has the run's row.
+            asked =
+                await ReadAsync($"body FROM {sql.Table("coord_v1_payloads")} WHERE kind = 'question'", body => [Parse<InputRequired>(body)])
+                ?? await ReadAsync(
+                    $"content FROM {sql.Table("run")} WHERE content IS NOT NULL",
+                    content =>
+                        [.. Parse<Dictionary<string, StoredStep>>(content).Values.Select(step => step.Question).OfType<InputRequired>()]
+                );
+        }
+        catch (DbException error) when (error.SqlState == DatabaseSetup.NotAllowed)
+        {
+            asked = null;
+        }
+
+        return (asked ?? []).ToDictionary(question => (question.RunId, question.StepId, question.QuestionId));
+
+        Task<IEnumerable<InputRequired>?> ReadAsync(string source, Func<string, InputRequired[]> read) =>
+            IfHostedAsync<IEnumerable<InputRequired>>(async () =>
+            {
+                var query = new Statement($"SELECT {source} AND {sql.AnyOf("run_id", "@runs")}", ("runs", runIds, ColumnKind.Uuid));
+                return (await units.QueryAsync(query, row => read(row.GetString(0)), cancellationToken)).SelectMany(found => found);
+            });
+
+        static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!;
+    }
+
+    /// <summary>What the client needs of a step's content in the run's row.</summary>
+    private sealed record StoredStep(InputRequired? Question);
 
     public Task<IReadOnlyList<string>> AgentTypesAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(

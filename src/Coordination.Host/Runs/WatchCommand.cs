@@ -45,7 +45,7 @@ internal static class WatchCommand
         var views = new RunViews(office.Database);
         var last = 0L;
         Guid? stop = null;
-        var asked = new HashSet<(string, string)>();
+        var asked = new HashSet<(string StepId, int Attempt)>();
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
@@ -63,7 +63,7 @@ internal static class WatchCommand
                 output.Line(details.Run.HeldBy is { } held ? RunPrinter.Stopped(held) : "goes on      the stop is over");
                 stop = details.Run.HeldBy?.Id;
             }
-            foreach (var step in details.Steps.Where(step => step.QuestionId is { } question && asked.Add((step.StepId, question))))
+            foreach (var step in details.Steps.Where(step => step.QuestionId is not null && asked.Add((step.StepId, step.Attempt))))
             {
                 output.Line($"waits for    {step.WaitingOn}");
                 output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");

@@ -63,7 +63,7 @@ internal sealed class DecisionReads
         reads.QueryAsync(
             new Statement(
                 $"""
-                SELECT s.run_id, r.name, s.step_id, s.agent_type, s.question_id, s.wait_ends_at, r.updated_at, {StepQuestion.Body(sql)}
+                SELECT s.run_id, r.name, s.step_id, s.agent_type, s.question_id, s.wait_ends_at, r.updated_at, {StepQuestion.Body(sql)}, s.attempt
                 FROM (SELECT run_id, name, updated_at FROM {sql.Table(
                     "monitor_run"
                 )} WHERE questions > 0{(tenants is null ? "" : " AND " + sql.AnyOf("tenant", "@tenants"))} ORDER BY run_id LIMIT {MostOfOneKind}) r
@@ -84,7 +84,8 @@ internal sealed class DecisionReads
                 );
                 var question = row.Json(7) is { } body ? Questions.View(body, since) : new QuestionView("", null, since);
                 return new OpenDecision(
-                    $"question:{run}:{step}:{id}",
+                    // A step may ask under the same id again, in a later attempt.
+                    $"question:{run}:{step}:{id}:{row.GetInt32(8)}",
                     DecisionRules.Question,
                     DecisionRules.AlikeOf(name, step, question),
                     since,

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Workers;
 
 namespace Coordination.Monitor;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Monitor;
 
@@ -33,7 +34,11 @@ internal sealed record StepQuestion(string Subject, string QuestionId, JsonEleme
 
     /// <summary>What speaks against an answer.</summary>
     public IReadOnlyList<BodyProblem> ProblemsOf(JsonElement answer) =>
-        Schema is { } schema ? [.. JsonShape.Problems(schema, answer, "parameters.answer")] : [];
+        Schema is { } schema ? ProblemsOf(schema, answer, "parameters.answer") : [];
+
+    /// <summary>Lists where a part of a request does not fit its schema.</summary>
+    public static IReadOnlyList<BodyProblem> ProblemsOf(JsonElement schema, JsonElement value, string path) =>
+        [.. JsonShape.Problems(schema, value, path).Select(problem => new BodyProblem("NOT_OF_ITS_SHAPE", problem.Path, problem.Message))];
 
     /// <summary>SQL for the question of a step <c>s</c> as it is kept.</summary>
     internal static string Body(SqlDialect sql)

@@ -26,7 +26,7 @@ internal static class CommandLines
                 $"coordination runs again {target.Run}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
             OperationKind.RunUndo => $"coordination runs undo {target.Run}{Option("note", reason)}",
             OperationKind.RunAnswer =>
-                $"coordination runs answer {target.Run} {target.Step} {target.Question} {Quoted(Json(given.Answer))}",
+                $"coordination runs answer {target.Run} {target.Step} {Quoted(target.Question)} {Quoted(Json(given.Answer))}",
             OperationKind.EffectResolve =>
                 $"coordination effects resolve {target.Run} {target.Effect} {given.Verdict}{Option("result", Json(given.Result))}{Option("note", reason)}",
             OperationKind.BallotAnswer =>

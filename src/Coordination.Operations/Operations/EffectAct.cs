@@ -86,7 +86,7 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
         if (given.Verdict != "happened" || EffectResult.SchemaOf(asked?.Schema) is not { } schema)
             return [];
         if (given.Result.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null))
-            return [.. JsonShape.Problems(schema, given.Result, "parameters.result")];
+            return StepQuestion.ProblemsOf(schema, given.Result, "parameters.result");
         return EffectResult.IsNeeded(schema)
             ?
             [

@@ -41,6 +41,9 @@ internal static class HistoryEvents
     public const string BallotDecided = "ballot-decided";
     public const string QuestionAsked = "question-asked";
     public const string QuestionAnswered = "question-answered";
+
+    /// <summary>An answer was not accepted, and the question stays open.</summary>
+    public const string AnswerRefused = "answer-refused";
     public const string StepDispatched = "step-dispatched";
     public const string StepCompleted = "step-completed";
 

@@ -138,12 +138,23 @@ internal sealed partial class RunTurn
         var step = At(answer.StepId);
         var bytes = JsonSize.Of(answer.Answer);
         var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
-        if (
-            StoredBytes + bytes > context.Limits.MaxStoredBytes
-            || answers.Values.Sum(a => JsonSize.Of(a)) + bytes > context.Limits.MaxAnswerBytes
-        )
+        // An answer to an id that was asked again replaces the earlier one.
+        var added = bytes - (answers.TryGetValue(answer.QuestionId, out var earlier) ? JsonSize.Of(earlier) : 0);
+        var isTooLarge =
+            StoredBytes + added > context.Limits.MaxStoredBytes
+            || answers.Values.Sum(a => JsonSize.Of(a)) + added > context.Limits.MaxAnswerBytes;
+        var problem = isTooLarge
+            ? $"The answer of {bytes} bytes is more than the run may keep."
+            : AnswerCheck.Mismatch(step.Question!, answer.Answer);
+        if (problem is not null)
         {
-            Refuse(ReasonCode.ContractInvalid, $"the answer of {bytes} bytes is more than the run may keep: the question stays open");
+            Refuse(ReasonCode.ContractInvalid, $"{problem} The question stays open.");
+            Record(
+                HistoryEvents.AnswerRefused,
+                step.Id,
+                step.Attempt,
+                [("question", answer.QuestionId), ("by", answer.AnsweredBy), ("reason", ReasonCode.ContractInvalid), ("detail", problem)]
+            );
             return;
         }
         Update(
@@ -152,7 +163,7 @@ internal sealed partial class RunTurn
                 s with
                 {
                     Answers = answers.SetItem(answer.QuestionId, answer.Answer),
-                    StoredBytes = s.StoredBytes + bytes,
+                    StoredBytes = s.StoredBytes + added,
                     Question = null,
                     // Whoever answers knows; a step that is in doubt all the same says so again.
                     InDoubt = s.InDoubt && !IsDoubt(answer.QuestionId),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -136,7 +137,8 @@ internal sealed record StepAnswer(object Message, string Outcome)
                 Attempt = order.Attempt,
                 QuestionId = Text.Bounded(question.QuestionId, 100),
                 Question = Text.Bounded(question.Question, 2_000),
-                AnswerSchema = question.AnswerSchema is { } schema ? JsonSerializer.SerializeToElement(schema) : null,
+                // The schema of a type that takes any JSON is `true`; the contract wants an object or nothing.
+                AnswerSchema = question.AnswerSchema is JsonObject schema ? JsonSerializer.SerializeToElement(schema) : null,
                 DeadlineMs = question.OpenFor is { } time ? Math.Max(1, (long)time.TotalMilliseconds) : null,
             },
             "input-required"

@@ -59,6 +59,27 @@ public sealed class DecisionRulesTests
         (Key(text, schema) == Key("Refund 5 EUR?", """{"type":"boolean"}""")).ShouldBe(alike);
     }
 
+    [Fact]
+    public void The_command_that_gives_an_answer_quotes_the_id_of_the_question() =>
+        CommandLines
+            .Of(
+                new OperationRequest
+                {
+                    Kind = OperationKind.RunAnswer,
+                    Targets =
+                    [
+                        new OperationTarget
+                        {
+                            Run = Guid.Empty,
+                            Step = "one",
+                            Question = "pay now#2",
+                        },
+                    ],
+                    Parameters = new OperationParameters { Answer = JsonSerializer.SerializeToElement(true) },
+                }
+            )
+            .ShouldBe($"coordination runs answer {Guid.Empty} one 'pay now#2' true");
+
     [Theory]
     [InlineData("""{"type":"boolean"}""", true)]
     [InlineData("""{"enum":["\ud800"]}""", false)]

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization;
+using Coordination.Workers;
 
 namespace Coordination.Monitor.Tests.Reading;
 
@@ -85,6 +86,8 @@ public sealed class JsonShapeTests
     [InlineData("""{"properties":[1],"required":[1]}""")]
     [InlineData("""{"required":"a","items":1}""")]
     [InlineData("""{"type":"\ud800"}""")]
+    [InlineData("""{"type":"any"}""")]
+    [InlineData("""{"patternProperties":{"^a":{}},"additionalProperties":false}""")]
     public void What_is_not_understood_allows_everything(string schema) =>
         JsonShape
             .Problems(JsonSerializer.Deserialize<JsonElement>(schema), JsonSerializer.Deserialize<JsonElement>("{\"a\":1}"), "$")

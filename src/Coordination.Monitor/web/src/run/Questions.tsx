@@ -86,7 +86,10 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
 export const Questions = ({ detail }: { detail: RunDetail }) => (
   <>
     {detail.steps.map(
-      step => step.question && <Asked key={`${step.stepId} ${step.questionId}`} detail={detail} step={step} question={step.question} />,
+      step =>
+        step.question && (
+          <Asked key={`${step.stepId} ${step.attempt} ${step.questionId}`} detail={detail} step={step} question={step.question} />
+        ),
     )}
     {detail.steps.map(
       step =>

@@ -96,6 +96,7 @@ const names: Record<string, string> = {
   'called-undone': 'Called run undone',
   'called-not-undone': 'Called run not undone',
   'called-past-pivot': 'A called run has passed its pivot',
+  'answer-refused': 'Answer refused, the question stays open',
   'doubt-settled': 'Doubt settled by a person',
   stale: 'Came too late',
 }

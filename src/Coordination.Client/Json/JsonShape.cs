@@ -1,0 +1,120 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Checks a value against JSON Schema as .NET writes it for a type (<c>JsonSchemaExporter</c>), and makes an example of one. Unknown keywords allow everything,
+/// because the agent validates the value again. Pure.
+/// </summary>
+internal static class JsonShape
+{
+    private const int Deepest = 20;
+
+    /// <summary>Values of an example at most: a schema that refers to itself many times would grow beyond all memory.</summary>
+    private const int MostOfExample = 100;
+
+    /// <summary>Lists where a value does not fit the schema.</summary>
+    /// <param name="schema">The schema; what is no schema allows everything.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="path">The name of the value in the problems.</param>
+    /// <param name="allowUnknownMembers">
+    /// Ignores <c>"additionalProperties": false</c>. .NET also writes it for types that do accept other members (extension data, ignored properties).
+    /// </param>
+    public static IReadOnlyList<ShapeProblem> Problems(JsonElement schema, JsonElement value, string path, bool allowUnknownMembers = false)
+    {
+        try
+        {
+            return new JsonShapeCheck(schema, allowUnknownMembers).Run(value, path);
+        }
+        catch (InvalidOperationException)
+        {
+            // An agent's schema may be anything, its texts no Unicode: what is no schema asks for nothing.
+            return [];
+        }
+    }
+
+    /// <summary>A value of this shape to begin with, as JSON; null: there is none.</summary>
+    public static string? Example(JsonElement schema)
+    {
+        try
+        {
+            var left = MostOfExample;
+            return Example(schema, schema, 0, ref left)?.ToJsonString();
+        }
+        catch (Exception broken) when (broken is InvalidOperationException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static JsonNode? Example(JsonElement root, JsonElement schema, int depth, ref int left)
+    {
+        schema = Resolved(root, schema);
+        if (schema.ValueKind != JsonValueKind.Object || depth > 4 || left-- <= 0)
+            return null;
+        if (schema.TryGetProperty("enum", out var allowed))
+            return Listed(allowed) is [var first, ..] ? JsonNode.Parse(first.GetRawText()) : null;
+        switch (Types(schema).FirstOrDefault(type => type != "null"))
+        {
+            case "string":
+                return schema.TryGetProperty("format", out var format) && format.ValueKind == JsonValueKind.String
+                    ? format.GetString()
+                    : "text";
+            case "integer" or "number":
+                return 0;
+            case "boolean":
+                return false;
+            case "array":
+                return new JsonArray(schema.TryGetProperty("items", out var items) ? Example(root, items, depth + 1, ref left) : null);
+            case "object":
+                var made = new JsonObject();
+                if (schema.TryGetProperty("properties", out var properties) && properties.ValueKind == JsonValueKind.Object)
+                {
+                    foreach (var member in properties.EnumerateObject().Take(30))
+                        made[member.Name] = Example(root, member.Value, depth + 1, ref left);
+                }
+                return made;
+            default:
+                return null;
+        }
+    }
+
+    internal static JsonElement[] Listed(JsonElement value) => value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [];
+
+    /// <summary>The schema a local reference leads to.</summary>
+    internal static JsonElement Resolved(JsonElement root, JsonElement schema)
+    {
+        for (
+            var hops = 0;
+            hops < Deepest
+                && schema.ValueKind == JsonValueKind.Object
+                && schema.TryGetProperty("$ref", out var to)
+                && to.ValueKind == JsonValueKind.String;
+            hops++
+        )
+        {
+            var at = root;
+            foreach (var part in (to.GetString() ?? "").TrimStart('#').Split('/', StringSplitOptions.RemoveEmptyEntries))
+            {
+                if (at.ValueKind != JsonValueKind.Object || !at.TryGetProperty(part.Replace("~1", "/").Replace("~0", "~"), out at))
+                    return default;
+            }
+            schema = at;
+        }
+        return schema;
+    }
+
+    internal static List<string> Types(JsonElement schema) =>
+        !schema.TryGetProperty("type", out var type)
+            ? []
+            :
+            [
+                .. (type.ValueKind == JsonValueKind.Array ? Listed(type) : [type])
+                    .Where(one => one.ValueKind == JsonValueKind.String)
+                    .Select(one => one.GetString()!),
+            ];
+}
+
+/// <summary>One way in which a value does not fit a schema.</summary>
+internal sealed record ShapeProblem(string Path, string Message);
