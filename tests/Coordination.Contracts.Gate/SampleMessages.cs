@@ -281,7 +281,16 @@ public static class SampleMessages
             QuestionId = "approve",
             Question = "May 125.00 be refunded?",
         };
-        yield return (question, question with { AnswerSchema = Json("""{"type":"boolean"}"""), DeadlineMs = 86_400_000, WorkedMs = 1_200 });
+        yield return (
+            question,
+            question with
+            {
+                FullText = "May 125.00 be refunded?\n\nThe parcel came back unopened.",
+                AnswerSchema = Json("""{"type":"boolean"}"""),
+                DeadlineMs = 86_400_000,
+                WorkedMs = 1_200,
+            }
+        );
         var answered = new InputAnswered
         {
             RunId = Run,

@@ -76,6 +76,29 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         await RefusedAsync($"compare {policy}", ExitCode.Usage, "rul is no member of a policy (did you mean 'rule'?)");
     }
 
+    [Fact]
+    public async Task A_long_question_is_shown_whole_and_takes_only_an_answer_of_its_type()
+    {
+        var run = await parliament.Runs.SubmitAsync(Plan.Named("post").Step("ask", "asker", new Payment(1)), cancellationToken: Cancel);
+        await Eventually.Until(
+            async () => (await parliament.Runs.GetQuestionsAsync(run, Cancel)).Count == 1,
+            Patience,
+            "the question",
+            Cancel
+        );
+
+        var shown = (await AskAsync($"runs show {run}")).Out;
+
+        shown.ShouldContain($"  | Post this?\n  | {Asker.Draft}\n  | Yours\n");
+        shown.ShouldContain($"coordination runs answer {run} ask 'approval:post#2' JSON");
+        (await AskAsync($"runs show {run} --json")).Json.GetProperty("steps")[0].GetProperty("question").GetString().ShouldBe(Asker.Text);
+        var refused = await AskAsync($"runs answer {run} ask approval:post#2 \"true\"");
+        refused.ExitCode.ShouldBe(ExitCode.Usage);
+        refused.Error.ShouldContain("It must be true or false");
+        (await AskAsync($"runs answer {run} ask approval:post#2 true")).ExitCode.ShouldBe(ExitCode.Ok);
+        (await parliament.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
+    }
+
     [Fact, Trait("req", "VOTE-04")]
     public async Task One_the_voters_decide_needs_nobody()
     {

@@ -136,7 +136,25 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     }
 
     /// <summary>What steps ask people, of one run or of all.</summary>
-    public Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken)
+    {
+        var open = await PreviewsAsync(runId, cancellationToken);
+        if (open.Count == 0)
+        {
+            return open;
+        }
+
+        var asked = await AskedAsync([.. open.Select(one => one.RunId).Distinct()], cancellationToken);
+        return
+        [
+            .. open.Select(one =>
+                asked.GetValueOrDefault((one.RunId, one.StepId, one.QuestionId))?.FullText is { } text ? one with { Question = text } : one
+            ),
+        ];
+    }
+
+    /// <summary>Reads the open questions with their text on one line, up to 2,000 characters.</summary>
+    private Task<IReadOnlyList<OpenQuestion>> PreviewsAsync(Guid? runId, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
                 $"""

@@ -108,7 +108,7 @@ public sealed record StepFailed : IStepMessage
 }
 
 /// <summary>The agent needs an answer before it can go on. The step waits, durably, until the deadline.</summary>
-[Contract("step.input-required", 1, 1)]
+[Contract("step.input-required", 1, 2)]
 public sealed record InputRequired : IStepMessage
 {
     /// <summary>
@@ -122,6 +122,9 @@ public sealed record InputRequired : IStepMessage
     /// </summary>
     public const string MoreRunsQuestion = "runs:more";
 
+    /// <summary>The most characters that a question may have, in <see cref="FullText"/>.</summary>
+    public const int MaxQuestionLength = 32_000;
+
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
@@ -131,6 +134,12 @@ public sealed record InputRequired : IStepMessage
 
     /// <summary>For a person or agent to read, up to 2,000 characters.</summary>
     public required string Question { get; init; }
+
+    /// <summary>
+    /// The whole question with its line breaks, up to 32,000 characters; <see cref="Question"/> is then a preview for lists and older receivers. Absent:
+    /// <see cref="Question"/> is the whole text. Since 1.2.
+    /// </summary>
+    public string? FullText { get; init; }
 
     /// <summary>JSON Schema of the expected answer; absent when any JSON will do.</summary>
     public JsonElement? AnswerSchema { get; init; }

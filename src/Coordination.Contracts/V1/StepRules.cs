@@ -82,6 +82,11 @@ internal static class StepRules
         Step(message, findings);
         findings.QuestionId("questionId", message.QuestionId);
         findings.Text("question", message.Question, Bounds.QuestionLength);
+        if (message.FullText is { } text)
+        {
+            findings.Text("fullText", text, InputRequired.MaxQuestionLength);
+        }
+
         if (message.AnswerSchema is { } schema)
         {
             findings.Object("answerSchema", schema);

@@ -9,6 +9,10 @@ internal static class Harmless
 {
     public static string Of(string text) => text.Any(IsHarm) ? string.Concat(text.Select(c => IsHarm(c) ? '?' : c)) : text;
 
+    /// <summary>Marks every line of a stranger's text, so that none passes for a line of ours.</summary>
+    public static string Quoted(string text) =>
+        string.Join('\n', text.ReplaceLineEndings("\n").Split('\n').Select(line => "  | " + Of(line)));
+
     private static bool IsHarm(char c) =>
         c is not ('\n' or '\t')
         && char.GetUnicodeCategory(c)

@@ -53,7 +53,7 @@ internal static class RunPrinter
         if (details.Children is { Total: > 0 } children)
             Called(children, output);
         foreach (var step in details.Steps.Where(step => step.QuestionId is not null))
-            output.Line($"to answer    {new QuestionRow(run.RunId, step.StepId, step.QuestionId!).Command}");
+            Question(run.RunId, step, output);
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
         {
             foreach (var member in outputs.EnumerateObject())
@@ -61,6 +61,17 @@ internal static class RunPrinter
         }
         foreach (var entry in details.History ?? [])
             output.Line(Entry(entry));
+    }
+
+    /// <summary>Prints the whole question of a step, and the command that answers it.</summary>
+    public static void Question(Guid runId, StepRow step, Output output)
+    {
+        if (step.Question is { } text)
+        {
+            output.Line($"question     {step.QuestionId} of step {step.StepId}");
+            output.Line(Harmless.Quoted(text));
+        }
+        output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
     }
 
     private static string? Words(JsonElement? steps) =>

@@ -52,6 +52,9 @@ internal sealed record StepRow
 
     /// <summary>The question it waits for: what <c>runs answer</c> names.</summary>
     public string? QuestionId { get; init; }
+
+    /// <summary>The whole text of that question.</summary>
+    public string? Question { get; init; }
     public int? Percent { get; init; }
     public string? Note { get; init; }
     public required bool InDoubt { get; init; }

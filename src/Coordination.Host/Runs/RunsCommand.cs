@@ -51,11 +51,21 @@ internal static class RunsCommand
             run = run with { HeldBy = (await new HeldRuns(office).OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         if (BodyReference.IsIn(run.Outputs) && await office.Runs.GetAsync(runId, cancellationToken) is { } whole)
             run = run with { Outputs = JsonSerializer.SerializeToElement(whole.Outputs) };
-        return new RunDetails(
-            run,
-            await views.StepsAsync(runId, cancellationToken),
-            withHistory ? await views.HistoryAsync(runId, after: 0, cancellationToken) : null
-        );
+        var steps = await views.StepsAsync(runId, cancellationToken);
+        if (steps.Any(step => step.QuestionId is not null))
+        {
+            var asked = await office.Runs.GetQuestionsAsync(runId, cancellationToken);
+            steps =
+            [
+                .. steps.Select(step =>
+                    step with
+                    {
+                        Question = asked.FirstOrDefault(one => one.StepId == step.StepId && one.QuestionId == step.QuestionId)?.Question,
+                    }
+                ),
+            ];
+        }
+        return new RunDetails(run, steps, withHistory ? await views.HistoryAsync(runId, after: 0, cancellationToken) : null);
     }
 
     private static Command List(Terminal terminal)

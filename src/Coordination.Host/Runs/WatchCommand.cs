@@ -66,7 +66,7 @@ internal static class WatchCommand
             foreach (var step in details.Steps.Where(step => step.QuestionId is not null && asked.Add((step.StepId, step.Attempt))))
             {
                 output.Line($"waits for    {step.WaitingOn}");
-                output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
+                RunPrinter.Question(runId, step, output);
             }
             if (RunStatus.IsTerminal(details.Run.Status))
                 return details;

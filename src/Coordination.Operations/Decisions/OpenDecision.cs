@@ -59,12 +59,12 @@ internal static class DecisionRules
 
     /// <summary>Questions of the same step of runs of the same name, whose answers have the same shape. Numbers in them may differ.</summary>
     public static string AlikeOf(string runName, string stepId, QuestionView question) =>
-        Join(Question, runName, stepId, AlikeText.Of(question.Text), question.Schema?.GetRawText() ?? "");
+        Join(Question, runName, stepId, AlikeText.ForDecision(question.Text), question.Schema?.GetRawText() ?? "");
 
     public static string AlikeOf(EffectView effect) => Join(Effect, effect.RunName, effect.StepId, effect.Tool, effect.ResultExample ?? "");
 
     public static string AlikeOf(BallotSummary ballot) =>
-        Join([Ballot, ballot.Policy, ballot.Tier, AlikeText.Of(ballot.Question), .. ballot.Options]);
+        Join([Ballot, ballot.Policy, ballot.Tier, AlikeText.ForDecision(ballot.Question), .. ballot.Options]);
 
     // Whatever is in the texts, two that differ make two keys.
     private static string Join(params string[] parts) =>

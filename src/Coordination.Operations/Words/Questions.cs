@@ -19,8 +19,9 @@ internal static class Questions
     /// <param name="irreversible">It is about an effect that nothing undoes: to undo it is no answer.</param>
     public static QuestionView View(JsonElement question, DateTimeOffset? askedAt, bool irreversible = false)
     {
-        var text = question.TryGetProperty("question", out var asked) && asked.ValueKind == JsonValueKind.String ? asked.GetString()! : "";
-        var id = question.TryGetProperty("questionId", out var named) && named.ValueKind == JsonValueKind.String ? named.GetString()! : "";
+        string? Member(string name) =>
+            question.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+        var (text, id) = (Member("fullText") ?? Member("question") ?? "", Member("questionId") ?? "");
         // What is asked about an effect is answered by a verdict, in words of its own.
         var isOfEffect = EffectOf(id) is not null;
         var schema = !isOfEffect && question.TryGetProperty("answerSchema", out var asks) ? asks : (JsonElement?)null;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Contracts.V1;
@@ -128,19 +129,41 @@ internal sealed record StepAnswer(object Message, string Outcome)
     /// <summary>None yet: the attempt goes on later.</summary>
     public static StepAnswer Rests(Rest rest) => new(rest, "resting");
 
-    public static StepAnswer Asks(StepOrder order, InputRequiredException question) =>
-        new(
+    public static StepAnswer Asks(StepOrder order, InputRequiredException question)
+    {
+        var (preview, whole) = (Text.Bounded(question.Question, 2_000), WholeText(question.Question));
+        return new(
             new InputRequired
             {
                 RunId = order.RunId,
                 StepId = order.StepId,
                 Attempt = order.Attempt,
                 QuestionId = Text.Bounded(question.QuestionId, 100),
-                Question = Text.Bounded(question.Question, 2_000),
+                Question = preview,
+                FullText = whole == preview ? null : whole,
                 // The schema of a type that takes any JSON is `true`; the contract wants an object or nothing.
                 AnswerSchema = question.AnswerSchema is JsonObject schema ? JsonSerializer.SerializeToElement(schema) : null,
                 DeadlineMs = question.OpenFor is { } time ? Math.Max(1, (long)time.TotalMilliseconds) : null,
             },
             "input-required"
         );
+    }
+
+    /// <summary>Keeps line breaks and tabs, blanks other control characters and replaces broken surrogates. A person approves this text, so a cut is announced in it.</summary>
+    private static string WholeText(string question)
+    {
+        var clean = string.Concat(
+            question
+                .EnumerateRunes()
+                .Select(rune => Rune.IsControl(rune) && rune.Value is not ('\n' or '\r' or '\t') ? new Rune(' ') : rune)
+        );
+        if (clean.Length <= InputRequired.MaxQuestionLength)
+        {
+            return clean;
+        }
+
+        var notice = FormattableString.Invariant($"\n[The question is cut here. It has {clean.Length:N0} characters.]");
+        var kept = InputRequired.MaxQuestionLength - notice.Length;
+        return clean[..(char.IsHighSurrogate(clean[kept - 1]) ? kept - 1 : kept)] + notice;
+    }
 }

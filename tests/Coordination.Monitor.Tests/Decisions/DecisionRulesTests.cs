@@ -80,6 +80,14 @@ public sealed class DecisionRulesTests
             )
             .ShouldBe($"coordination runs answer {Guid.Empty} one 'pay now#2' true");
 
+    [Fact]
+    public void Long_questions_that_differ_only_at_their_end_are_not_alike()
+    {
+        static string Key(string end) =>
+            DecisionRules.AlikeOf("post", "one", new QuestionView($"Post this? {new string('x', 3_000)} {end}", null, null));
+        Key("Yours").ShouldNotBe(Key("Never write again"));
+    }
+
     [Theory]
     [InlineData("""{"type":"boolean"}""", true)]
     [InlineData("""{"enum":["\ud800"]}""", false)]

@@ -74,6 +74,21 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
     }
 
+    [Theory]
+    [InlineData("Post this?\n\n\tDear Ada,\r\nno.", 1)]
+    [InlineData("A line.\n", 4_000)]
+    [InlineData("😀", 16_000)]
+    public async Task The_client_and_the_monitor_show_the_whole_text(string part, int times)
+    {
+        var text = string.Concat(Enumerable.Repeat(part, times));
+        var run = await AskAsync(new Wish(text));
+
+        (await Host.Runs.GetQuestionsAsync(run, Cancel)).ShouldHaveSingleItem().Question.ShouldBe(text);
+        var page = await Host.GetAsync($"runs/{run}");
+        page.GetProperty("steps")[0].GetProperty("question").GetProperty("text").GetString().ShouldBe(text);
+        (await DecisionAsync(run)).GetProperty("question").GetProperty("text").GetString().ShouldBe(text);
+    }
+
     private async Task<Guid> AskAsync(Wish wish)
     {
         var run = await Host.Runs.SubmitAsync(Plan.Named("asks").Step("ask", "asker", wish), cancellationToken: Cancel);

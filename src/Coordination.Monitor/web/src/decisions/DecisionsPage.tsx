@@ -52,7 +52,7 @@ const Together = ({
               onChange={event => leave(one.id, !event.target.checked)}
             />
             <span className="grow">
-              <Untrusted text={nameOf(one)} inLink max={200} />
+              <Untrusted text={nameOf(one)} max={200} />
             </span>
           </label>
         </li>
