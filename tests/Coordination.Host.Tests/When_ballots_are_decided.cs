@@ -77,6 +77,22 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
     }
 
     [Fact]
+    public async Task A_run_whose_ballot_waits_for_a_person_is_listed_as_waiting_with_the_next_command()
+    {
+        var run = await SubmitAsync("fraud");
+        var ballot = await WaitingAsync(run);
+
+        var listed = await AskAsync("runs list --status waiting");
+
+        listed.Out.ShouldContain($"{run}");
+        listed.Out.ShouldContain($"coordination ballots show {ballot}");
+        (await AskAsync($"runs show {run}")).Out.ShouldContain($"to decide    coordination ballots show {ballot}");
+        await AskAsync($"ballots answer {ballot} none");
+        await parliament.Runs.WaitAsync(run, Patience, Cancel);
+        (await AskAsync("runs list --status waiting")).Out.ShouldNotContain($"{run}");
+    }
+
+    [Fact]
     public async Task A_long_question_is_shown_whole_and_takes_only_an_answer_of_its_type()
     {
         var run = await parliament.Runs.SubmitAsync(Plan.Named("post").Step("ask", "asker", new Payment(1)), cancellationToken: Cancel);

@@ -54,6 +54,8 @@ internal static class RunPrinter
             Called(children, output);
         foreach (var step in details.Steps.Where(step => step.QuestionId is not null))
             Question(run.RunId, step, output);
+        foreach (var ballot in details.BallotsForPeople)
+            output.Line($"to decide    {BallotCommand(ballot)}");
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
         {
             foreach (var member in outputs.EnumerateObject())
@@ -73,6 +75,9 @@ internal static class RunPrinter
         }
         output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
     }
+
+    /// <summary>The command that shows what a person is to decide, and how.</summary>
+    public static string BallotCommand(Guid ballot) => $"coordination ballots show {ballot}";
 
     private static string? Words(JsonElement? steps) =>
         steps is { ValueKind: JsonValueKind.Array } named && named.GetArrayLength() > 0

@@ -90,6 +90,9 @@ internal sealed record HistoryRow(long Id, DateTimeOffset At, string Event, stri
 /// <summary>A run with its steps.</summary>
 internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IReadOnlyList<HistoryRow>? History)
 {
+    /// <summary>Its ballots that wait for a person.</summary>
+    public IReadOnlyList<Guid> BallotsForPeople { get; init; } = [];
+
     /// <summary>The step that asked for the run.</summary>
     public ParentView? Parent { get; init; }
 

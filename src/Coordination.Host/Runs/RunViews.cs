@@ -14,6 +14,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
 
     private const string IsHeld = "c.expires_at > clock_timestamp()";
 
+    private const string BallotsForPeople = "coordination.coord_v1_open_ballots b where b.status = 'people'";
+
     private const string RunColumns = $"""
         run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs, joined_run_id,
         case when ended_at is null then (
@@ -30,7 +32,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
             select {RunColumns} from coordination.coord_v1_runs r
             where cardinality($1::text[]) = 0 or status = any($1)
               or ('{RunStatus.Waiting}' = any($1) and ended_at is null
-                and exists (select from coordination.coord_v1_steps s where s.run_id = r.run_id and s.question_id is not null))
+                and (exists (select from coordination.coord_v1_steps s where s.run_id = r.run_id and s.question_id is not null)
+                  or run_id in (select b.run_id from {BallotsForPeople})))
             order by accepted_at desc limit $2
             """
         );
@@ -47,6 +50,16 @@ internal sealed class RunViews(NpgsqlDataSource database)
         );
         command.Parameters.Add(new NpgsqlParameter<Guid[]> { TypedValue = [.. runs] });
         return await ReadAsync(command, row => new QuestionRow(row.GetGuid(0), row.GetString(1), row.GetString(2)), cancellationToken);
+    }
+
+    /// <summary>Lists the ballots of these runs that wait for a person.</summary>
+    public async Task<IReadOnlyList<Guid>> BallotsForPeopleAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken)
+    {
+        await using var command = database.CreateCommand(
+            $"select b.ballot_id from {BallotsForPeople} and b.run_id = any($1) order by b.run_id desc, b.opened_at"
+        );
+        command.Parameters.Add(new NpgsqlParameter<Guid[]> { TypedValue = [.. runs] });
+        return await ReadAsync(command, row => row.GetGuid(0), cancellationToken);
     }
 
     public async Task<RunRow?> FindAsync(Guid runId, CancellationToken cancellationToken)

@@ -65,7 +65,10 @@ internal static class RunsCommand
                 ),
             ];
         }
-        return new RunDetails(run, steps, withHistory ? await views.HistoryAsync(runId, after: 0, cancellationToken) : null);
+        return new RunDetails(run, steps, withHistory ? await views.HistoryAsync(runId, after: 0, cancellationToken) : null)
+        {
+            BallotsForPeople = RunStatus.IsTerminal(run.Status) ? [] : await views.BallotsForPeopleAsync([runId], cancellationToken),
+        };
     }
 
     private static Command List(Terminal terminal)
@@ -107,6 +110,9 @@ internal static class RunsCommand
                 var questions = only.Contains(RunStatus.Waiting)
                     ? await views.QuestionsAsync([.. runs.Select(run => run.RunId)], cancellationToken)
                     : [];
+                var ballots = only.Contains(RunStatus.Waiting)
+                    ? await views.BallotsForPeopleAsync([.. runs.Select(run => run.RunId)], cancellationToken)
+                    : [];
                 invocation.Output.Show(
                     runs,
                     _ =>
@@ -129,6 +135,8 @@ internal static class RunsCommand
                         invocation.Output.Table(table, runs.Count, most, "run");
                         foreach (var question in questions)
                             invocation.Output.Line(question.Command);
+                        foreach (var ballot in ballots)
+                            invocation.Output.Line(RunPrinter.BallotCommand(ballot));
                     }
                 );
                 return ExitCode.Ok;

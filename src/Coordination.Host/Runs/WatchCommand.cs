@@ -46,6 +46,7 @@ internal static class WatchCommand
         var last = 0L;
         Guid? stop = null;
         var asked = new HashSet<(string StepId, int Attempt)>();
+        var ballots = new HashSet<Guid>();
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
@@ -68,6 +69,8 @@ internal static class WatchCommand
                 output.Line($"waits for    {step.WaitingOn}");
                 RunPrinter.Question(runId, step, output);
             }
+            foreach (var ballot in details.BallotsForPeople.Where(ballots.Add))
+                output.Line($"to decide    {RunPrinter.BallotCommand(ballot)}");
             if (RunStatus.IsTerminal(details.Run.Status))
                 return details;
             await Task.Delay(Pause, TimeProvider.System, cancellationToken);

@@ -35,7 +35,7 @@ internal static class QueryFields
         (
             new(
                 "waits",
-                "What its first step under way waits for",
+                "What it waits for; of several steps a question counts first, then a ballot",
                 "waits:person,ballot",
                 [WaitKinds.Worker, WaitKinds.Person, WaitKinds.Ballot, WaitKinds.Retry, WaitKinds.Undo]
             ),

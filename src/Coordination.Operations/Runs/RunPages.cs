@@ -99,7 +99,7 @@ internal static class RunPages
     /// <summary>The run as it was then, as far as its history says it.</summary>
     public static RunSummary Then(RunSummary run, RunAt then, RunFile file, (long Input, long Output, long Cost) spent)
     {
-        var current = then.Steps.FirstOrDefault(step => StepWords.IsUnderWay(step.Status));
+        var current = WaitKinds.Current(then.Steps, step => step.Status);
         return run with
         {
             Status = then.Status,

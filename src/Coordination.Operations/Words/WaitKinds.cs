@@ -12,6 +12,20 @@ internal static class WaitKinds
     public const string Undo = "undo";
     public const string EarlierSteps = "earlier-steps";
 
+    /// <summary>Picks the step that a run is listed by. One that may need a person goes first, so that a step beside it does not hide the wait.</summary>
+    public static T? Current<T>(IEnumerable<T> steps, Func<T, string> status)
+        where T : class =>
+        steps
+            .Where(step => StepWords.IsUnderWay(status(step)))
+            .MinBy(step =>
+                status(step) switch
+                {
+                    StepWords.InputWait => 0,
+                    StepWords.BallotWait => 1,
+                    _ => 2,
+                }
+            );
+
     /// <summary>What it waits for; null when it waits for nothing.</summary>
     public static string? Of(string status) =>
         status switch

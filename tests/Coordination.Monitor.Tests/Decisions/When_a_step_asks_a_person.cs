@@ -89,6 +89,16 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         (await DecisionAsync(run)).GetProperty("question").GetProperty("text").GetString().ShouldBe(text);
     }
 
+    [Fact]
+    public async Task The_run_waits_for_a_person_although_an_earlier_step_still_works()
+    {
+        var plan = Plan.Named("two").Step("work", "coder", new Job { Do = "wait" }).Step("ask", "asker", new Wish("Pay?"));
+        var run = await Host.Runs.SubmitAsync(plan, cancellationToken: Cancel);
+
+        await UntilAsync(async () => (await Host.TextAsync("runs?q=waits:person")).Text.Contains($"{run}", StringComparison.Ordinal));
+        await Host.Runs.CancelAsync(run, "ana", force: true, cancellationToken: Cancel);
+    }
+
     private async Task<Guid> AskAsync(Wish wish)
     {
         var run = await Host.Runs.SubmitAsync(Plan.Named("asks").Step("ask", "asker", wish), cancellationToken: Cancel);
