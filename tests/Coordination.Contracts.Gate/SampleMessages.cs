@@ -233,7 +233,7 @@ public static class SampleMessages
             StepId = Step,
             Attempt = 1,
         };
-        yield return (progress, progress with { Percent = 40, Note = "Looking up the order" });
+        yield return (progress, progress with { Percent = 40, Note = "Looking up the order", Sequence = 3 });
         var completed = new StepCompleted
         {
             RunId = Run,

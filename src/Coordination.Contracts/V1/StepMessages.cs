@@ -36,7 +36,7 @@ public sealed record StepDecision
 }
 
 /// <summary>A sign of life with something to show. Never terminal.</summary>
-[Contract("step.progress", 1, 0)]
+[Contract("step.progress", 1, 1)]
 public sealed record StepProgress : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -48,6 +48,12 @@ public sealed record StepProgress : IStepMessage
 
     /// <summary>Up to 500 characters for a person to read.</summary>
     public string? Note { get; init; }
+
+    /// <summary>
+    /// Rises with each report of an attempt. The run keeps the report with the highest, even if the attempt's result has overtaken it. Absent: the report
+    /// counts in the order of arrival, while the attempt runs. Since 1.1.
+    /// </summary>
+    public long? Sequence { get; init; }
 }
 
 /// <summary>The attempt succeeded.</summary>

@@ -275,6 +275,10 @@ public sealed record StepState
     [JsonInclude]
     internal bool? CalledPastPivot { get; init; }
 
+    /// <summary>The sequence number of the newest progress report of this attempt.</summary>
+    [JsonInclude]
+    internal long? ProgressSequence { get; init; }
+
     /// <summary>Last reported progress, 0 to 100.</summary>
     public int? Percent { get; init; }
 

@@ -317,6 +317,7 @@ internal sealed partial class RunTurn
                     Status = StepStatus.Compensating,
                     Attempt = s.Attempt + 1,
                     Percent = null,
+                    ProgressSequence = null,
                     Note = null,
                     SentAt = context.Now,
                     WaitEndsAt = run.LatestUndo(context.Limits),

@@ -291,6 +291,7 @@ internal sealed partial class RunTurn
                     Status = StepStatus.Dispatched,
                     Attempt = s.Attempt + 1,
                     Percent = null,
+                    ProgressSequence = null,
                     Note = null,
                     StartedAt = s.StartedAt ?? context.Now,
                     SentAt = context.Now,

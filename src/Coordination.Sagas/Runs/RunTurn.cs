@@ -90,10 +90,17 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
 
     public void Progress(StepProgress progress)
     {
-        if (IsCurrent(progress, StepStatus.Dispatched) || IsCurrent(progress, StepStatus.Compensating))
-            Update(progress.StepId, s => s with { Percent = progress.Percent, Note = progress.Note });
+        // Messages overtake each other, and the attempt's result may overtake its last report.
+        var isNewest = progress.Sequence is { } sequence
+            ? run.Find(progress.StepId) is { } step && step.Attempt == progress.Attempt && !(step.ProgressSequence >= sequence)
+            : IsCurrent(progress, StepStatus.Dispatched) || IsCurrent(progress, StepStatus.Compensating);
+        if (isNewest)
+            Update(
+                progress.StepId,
+                s => s with { Percent = progress.Percent, Note = progress.Note, ProgressSequence = progress.Sequence ?? s.ProgressSequence }
+            );
         else
-            Refuse(ReasonCode.StaleGeneration, $"progress of attempt {progress.Attempt} of step '{progress.StepId}', which does not run");
+            Refuse(ReasonCode.StaleGeneration, $"progress of attempt {progress.Attempt} of step '{progress.StepId}' is out of date");
     }
 
     public void CancelRequested(CancelRun cancel)

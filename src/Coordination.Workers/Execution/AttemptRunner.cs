@@ -71,13 +71,15 @@ internal sealed class AttemptRunner(
         {
             logger.AttemptStarted(agent.Type, order.StepId, order.RunId, order.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
-            (var answer, agentEnds) = await CarryOutAsync(attempt);
+            var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);
+            (var answer, agentEnds) = await CarryOutAsync(attempt, progress);
             Failpoint.Hit(Failpoints.EffectDone);
+            await progress.CloseAsync();
             outcome =
                 attempt.Cause == StopCause.LeaseLost ? Fenced(attempt)
                 : answer is null ? await HandBackAsync(attempt, null)
                 : answer.Message is Needs needs ? await HandBackAsync(attempt, needs)
-                : answer.Message is Rest rest ? await RestAsync(attempt, rest)
+                : answer.Message is Rest rest ? await RestAsync(attempt, rest, progress.Suspended(rest.Note))
                 : await AnswerAsync(attempt, answer);
         }
         catch (Exception exception)
@@ -122,7 +124,7 @@ internal sealed class AttemptRunner(
         }
     }
 
-    private async Task<(StepAnswer? Answer, Task AgentEnds)> CarryOutAsync(Attempt attempt)
+    private async Task<(StepAnswer? Answer, Task AgentEnds)> CarryOutAsync(Attempt attempt, ProgressReports progress)
     {
         var (agent, claim) = (attempt.Agent, attempt.Claim);
         if (claim.Crashes > options.MaxCrashes)
@@ -156,7 +158,10 @@ internal sealed class AttemptRunner(
                 claim.Order,
                 claim.Envelope,
                 claim.ClaimedAt,
-                (percent, note, token) => ReportAsync(attempt, percent, note, token),
+                (percent, note, token) =>
+                    attempt.Stopped.IsCancellationRequested
+                        ? Task.FromCanceled(attempt.Stopped)
+                        : progress.ReportAsync(percent, note, token),
                 session,
                 () => attempt.Cause,
                 attempt.Stopped
@@ -278,7 +283,7 @@ internal sealed class AttemptRunner(
     }
 
     /// <summary>For anyone, when the time has come. What it waits for is shown at the step.</summary>
-    private async Task<string> RestAsync(Attempt attempt, Rest rest)
+    private async Task<string> RestAsync(Attempt attempt, Rest rest, ProgressReport report)
     {
         var (claim, step) = (attempt.Claim, attempt.Claim.Order);
         // The agent may have gone on for long after it was refused.
@@ -289,7 +294,7 @@ internal sealed class AttemptRunner(
             claims.Rest(work, claim, until - (claim.ClaimedAt + time.GetElapsedTime(claim.AskedAt)), rest.HeldBy?.Covers);
             if (step is not VoteOrder)
             {
-                work.Send(answers.Progress(step, claim.Envelope, attempt.Agent, percent: null, rest.Note));
+                work.Send(MessageOf(attempt, report));
             }
 
             await work.CommitAsync(CancellationToken.None);
@@ -307,9 +312,8 @@ internal sealed class AttemptRunner(
         return "resting";
     }
 
-    private async Task ReportAsync(Attempt attempt, int? percent, string? note, CancellationToken cancellationToken)
+    private async Task ReportAsync(Attempt attempt, ProgressReport report, CancellationToken cancellationToken)
     {
-        attempt.Stopped.ThrowIfCancellationRequested();
         var step = attempt.Claim.Order;
         var askedAt = time.GetTimestamp();
         try
@@ -318,7 +322,7 @@ internal sealed class AttemptRunner(
             claims.Extend(work, attempt.Claim);
             if (step is not VoteOrder)
             {
-                work.Send(answers.Progress(step, attempt.Claim.Envelope, attempt.Agent, percent, note));
+                work.Send(MessageOf(attempt, report));
             }
 
             await work.CommitAsync(cancellationToken);
@@ -334,6 +338,12 @@ internal sealed class AttemptRunner(
             // A sign of life that cannot be stored is not worth the attempt.
             logger.ProgressLost(exception, step.StepId, step.RunId);
         }
+    }
+
+    private OutgoingMessage MessageOf(Attempt attempt, ProgressReport report)
+    {
+        var progress = StepAnswer.Progress(attempt.Claim.Order, report);
+        return answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref progress, attempt.Agent);
     }
 
     private string Fenced(Attempt attempt)

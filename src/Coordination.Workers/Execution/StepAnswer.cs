@@ -129,6 +129,21 @@ internal sealed record StepAnswer(object Message, string Outcome)
     /// <summary>None yet: the attempt goes on later.</summary>
     public static StepAnswer Rests(Rest rest) => new(rest, "resting");
 
+    /// <summary>None yet: the attempt says how far it is.</summary>
+    public static StepAnswer Progress(StepOrder order, ProgressReport report) =>
+        new(
+            new StepProgress
+            {
+                RunId = order.RunId,
+                StepId = order.StepId,
+                Attempt = order.Attempt,
+                Percent = report.Percent,
+                Note = report.Note,
+                Sequence = report.Sequence,
+            },
+            "progress"
+        );
+
     public static StepAnswer Asks(StepOrder order, InputRequiredException question)
     {
         var (preview, whole) = (Text.Bounded(question.Question, 2_000), WholeText(question.Question));

@@ -1,12 +1,10 @@
 namespace Coordination.Workers;
 
 /// <summary>The context of a real attempt.</summary>
+#pragma warning disable CS9113 // StepExecutor passes its clock; the rate limit that needs one is in ProgressReports.
 internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? progress, TimeProvider time) : AgentContext
+#pragma warning restore CS9113
 {
-    private static readonly TimeSpan BetweenReports = TimeSpan.FromSeconds(1);
-    private readonly Lock gate = new();
-    private long? reportedAt;
-
     public override Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default)
     {
         if (percent is < 0 or > 100)
@@ -14,16 +12,8 @@ internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? 
             throw new ArgumentOutOfRangeException(nameof(percent), percent, "Progress is 0 to 100, or null when unknown.");
         }
 
-        lock (gate)
-        {
-            if (progress is null || (reportedAt is { } last && time.GetElapsedTime(last) < BetweenReports))
-            {
-                return Task.CompletedTask;
-            }
-
-            reportedAt = time.GetTimestamp();
-        }
-
-        return progress(percent, note is null ? null : Text.Bounded(note, 500), cancellationToken);
+        // The host refuses a message with a blank note.
+        var shown = Text.Bounded(note ?? "", 500);
+        return progress?.Invoke(percent, string.IsNullOrWhiteSpace(shown) ? null : shown, cancellationToken) ?? Task.CompletedTask;
     }
 }

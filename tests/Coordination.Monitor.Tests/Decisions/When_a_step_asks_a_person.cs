@@ -99,6 +99,17 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         await Host.Runs.CancelAsync(run, "ana", force: true, cancellationToken: Cancel);
     }
 
+    [Fact]
+    public async Task The_last_of_several_quick_progress_reports_is_shown_while_it_waits_and_when_it_is_done()
+    {
+        var run = await AskAsync(new Wish("Pay?", Reports: true));
+        await UntilAsync(async () => await ReadAsync("note", "coord_v1_steps", run, "percent = 50") is ["drafted"]);
+
+        await Host.Runs.AnswerAsync(run, "ask", Id, true, "ana", Cancel);
+
+        await UntilAsync(async () => await ReadAsync("note", "coord_v1_steps", run, "percent = 100 AND status = 'done'") is ["paid"]);
+    }
+
     private async Task<Guid> AskAsync(Wish wish)
     {
         var run = await Host.Runs.SubmitAsync(Plan.Named("asks").Step("ask", "asker", wish), cancellationToken: Cancel);

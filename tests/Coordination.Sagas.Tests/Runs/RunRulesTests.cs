@@ -63,6 +63,27 @@ public sealed class RunRulesTests
     }
 
     [Fact]
+    public void The_newest_progress_report_counts_in_whatever_order_reports_and_result_arrive()
+    {
+        var run = new RunScript(Of(Step("a")));
+        StepProgress Report(int percent, int attempt) =>
+            new()
+            {
+                RunId = run.State.RunId,
+                StepId = "a",
+                Attempt = attempt,
+                Percent = percent,
+                Sequence = percent,
+            };
+
+        run.Receive(Report(99, attempt: 1)).Ask("a", "go").Answer("a", "go");
+        run.Receive(Report(66, attempt: 2)).Receive(Report(33, attempt: 2)).State["a"].Percent.ShouldBe(66);
+        run.Complete("a").Receive(Report(90, attempt: 2)).Receive(Report(100, attempt: 1)).State["a"].Percent.ShouldBe(90);
+
+        run.Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunCompleted>();
+    }
+
+    [Fact]
     [Trait("req", "CTR-03")]
     public void Progress_is_shown_and_never_taken_for_an_end()
     {

@@ -503,7 +503,7 @@ public abstract class ClaimContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Progress_is_stored_at_once_and_renews_the_lease()
+    public async Task Progress_is_stored_at_once_and_the_newest_of_later_reports_after_a_second()
     {
         var node = await NodeAsync("a");
         var ends = new TaskCompletionSource();
@@ -511,13 +511,14 @@ public abstract class ClaimContract : IAsyncLifetime
         {
             await context.ReportProgressAsync(50, "half\nway", token);
             await context.ReportProgressAsync(51, "too soon", token);
+            await context.ReportProgressAsync(52, " ", token);
             await ends.Task;
         };
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
-        await Until(async () => (await node.AnswersAsync(order.RunId)).Count > 0, "the report");
-        var report = (await node.AnswersAsync(order.RunId)).ShouldHaveSingleItem().ShouldBeOfType<StepProgress>();
-        (report.Percent, report.Note).ShouldBe((50, "half way"));
+        await Until(async () => (await node.AnswersAsync(order.RunId)).Count > 1, "the newest report, a second later");
+        var reports = (await node.AnswersAsync(order.RunId)).Cast<StepProgress>().OrderBy(report => report.Sequence);
+        reports.Select(report => (report.Percent, report.Note)).ShouldBe([(50, "half way"), (52, null)]);
         ends.SetResult();
     }
 

@@ -1,0 +1,88 @@
+namespace Coordination.Workers;
+
+/// <summary>A progress report, with its position among those of its attempt.</summary>
+internal sealed record ProgressReport(int? Percent, string? Note, long Sequence);
+
+/// <summary>
+/// Limits the progress reports of one claim to one a second. Of those that come sooner the newest waits, and is stored when the second is over or the attempt ends.
+/// </summary>
+/// <param name="epoch">The claim's epoch: a worker that resumes the attempt numbers its reports above those before.</param>
+/// <param name="store">Stores a report.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ProgressReports(long epoch, Func<ProgressReport, CancellationToken, Task> store, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+    private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ProgressReport newest = new(null, null, epoch << 32);
+
+    /// <summary>Stores what waits, interval by interval; null while the next report may be stored at once.</summary>
+    private Task? sending;
+
+    public Task ReportAsync(int? percent, string? note, CancellationToken cancellationToken)
+    {
+        ProgressReport report;
+        lock (gate)
+        {
+            if (closed.Task.IsCompleted)
+            {
+                return Task.CompletedTask;
+            }
+
+            newest = report = new(percent, note, newest.Sequence + 1);
+            if (sending is not null)
+            {
+                return Task.CompletedTask;
+            }
+
+            // Later reports are stored without the agent's ambient state, such as its transaction.
+            using var flow = ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow();
+            var interval = Task.Delay(Interval, time, CancellationToken.None);
+            sending = Task.Run(() => SendLaterAsync(report, interval), CancellationToken.None);
+        }
+
+        return store(report, cancellationToken);
+    }
+
+    /// <summary>Stores the report that waits, and drops all that come later.</summary>
+    public Task CloseAsync()
+    {
+        lock (gate)
+        {
+            closed.TrySetResult();
+            return sending ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Makes the report that says why the attempt is suspended. It keeps the agent's last percentage.</summary>
+    public ProgressReport Suspended(string note)
+    {
+        lock (gate)
+        {
+            return newest with { Note = note, Sequence = newest.Sequence + 1 };
+        }
+    }
+
+    private async Task SendLaterAsync(ProgressReport sent, Task interval)
+    {
+        while (true)
+        {
+            await Task.WhenAny(interval, closed.Task);
+            lock (gate)
+            {
+                if (newest == sent)
+                {
+                    sending = null;
+                    return;
+                }
+
+                sent = newest;
+            }
+
+            interval = Task.Delay(Interval, time, CancellationToken.None);
+            // Nobody awaits this report. A lost lease stops the attempt through its token.
+            await store(sent, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
