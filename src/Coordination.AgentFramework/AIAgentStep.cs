@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
+using Microsoft.Extensions.AI;
 
 namespace Coordination.AgentFramework;
 
@@ -29,7 +30,7 @@ public sealed record AIAgentReply
 
 /// <summary>
 /// Hosts an <see cref="AIAgent"/> as an agent. The framework's agent keeps nothing: its session is read from the step's input and returned with its output, so whichever
-/// worker has the next step goes on with it. Approval and work of several agents stay in runs.
+/// worker has the next step goes on with it. A tool call that requires approval becomes a durable question.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequest, AIAgentReply>
@@ -44,10 +45,35 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
             ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
             : await agent.CreateSessionAsync(cancellationToken);
         var response = await agent.RunAsync(input.Prompt, session, cancellationToken: cancellationToken);
+        while (RequestsIn(response) is { Count: > 0 } requests)
+        {
+            var decisions = new ChatMessage(
+                ChatRole.User,
+                [.. requests.Select(request => request.CreateResponse(IsApproved(request, context)))]
+            );
+            response = await agent.RunAsync(decisions, session, cancellationToken: cancellationToken);
+        }
+
         return new AIAgentReply
         {
             Text = response.Text,
             Session = await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken),
         };
     }
+
+    private static List<ToolApprovalRequestContent> RequestsIn(AgentResponse response) =>
+        [.. response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>()];
+
+#pragma warning disable MEAI001 // RequiresConfirmation is the only sign that a call merely shares its turn with one that needs approval.
+    private static bool IsApproved(ToolApprovalRequestContent request, AgentContext context) =>
+        !request.RequiresConfirmation
+        || request.ToolCall switch
+        {
+            FunctionCallContent call => context.Questions.Approve(call.Name, call.Arguments),
+            McpServerToolCallContent call => context.Questions.Approve($"{call.Name} of MCP server {call.ServerName}", call.Arguments),
+            var other => throw new PermanentFailure(
+                $"The agent asks to approve a {other.GetType().Name}, which cannot be shown to a person."
+            ),
+        };
+#pragma warning restore MEAI001
 }

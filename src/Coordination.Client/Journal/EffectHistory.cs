@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -44,6 +45,12 @@ internal sealed record EffectState
     public required string ArgsHash { get; init; }
     public EffectStatus Status { get; init; }
 
+    /// <summary>The arguments of the last call as canonical JSON; null where the journal does not keep them.</summary>
+    public byte[]? Args { get; init; }
+
+    /// <summary>The detail of the last call's intent, which names the effects that enclose it.</summary>
+    public string? IntentDetail { get; init; }
+
     /// <summary>Calls that may have reached the target.</summary>
     public int Calls { get; init; }
 
@@ -85,6 +92,9 @@ internal sealed record EffectState
 /// <summary>Reads a step's journal back into what it tells. Pure.</summary>
 internal static class EffectHistory
 {
+    /// <summary>The detail of a call that our own shutdown or cancellation ended. It does not count as a failure of the target.</summary>
+    public const string Interrupted = "The call was interrupted by a shutdown or a cancellation.";
+
     public static Dictionary<string, EffectState> Of(IEnumerable<JournalRecord> records)
     {
         var states = new Dictionary<string, EffectState>(StringComparer.Ordinal);
@@ -113,6 +123,8 @@ internal static class EffectHistory
             return state with
             {
                 Status = EffectStatus.Open,
+                Args = record.Args,
+                IntentDetail = record.Detail,
                 Calls = state.Calls + 1,
                 CalledAt = record.At,
                 FirstCalledAt = before is null ? record.At : state.FirstCalledAt,
@@ -124,7 +136,10 @@ internal static class EffectHistory
         }
 
         var status = Enum.TryParse<EffectStatus>(record.Status, ignoreCase: true, out var said) ? said : EffectStatus.Unknown;
-        var failed = record.Kind == JournalKind.Outcome && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.Unknown;
+        var failed =
+            record.Kind == JournalKind.Outcome
+            && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.Unknown
+            && record is not { Code: ReasonCode.Cancelled, Detail: Interrupted };
         return state with
         {
             Status = status,

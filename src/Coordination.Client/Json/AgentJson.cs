@@ -15,6 +15,8 @@ internal static class AgentJson
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         MaxDepth = 30,
+        // Models, other languages and jsonb do not write a type discriminator first.
+        AllowOutOfOrderMetadataProperties = true,
         // As messages are written, so that the size is the same in both.
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false) },

@@ -12,10 +12,8 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class KnownNames(IUnitOfWorkFactory units)
 {
-    private const int Lately = 20_000;
-
-    /// <summary>A model's name and its provider's stand at the front of what a call was made with.</summary>
-    private const int Front = 500;
+    /// <summary>How many of the newest rows are searched for a name.</summary>
+    public const int Lately = 20_000;
 
     private readonly SqlDialect sql = units.Dialect;
 
@@ -69,6 +67,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
             .. announced
                 .SelectMany(tools => JsonSerializer.Deserialize<Dictionary<string, string>>(tools)!.Keys)
                 .Concat(called)
+                .Concat(await InJournalAsync("tool", $"kind = '{JournalKind.Outcome}'", cancellationToken))
                 .Select(StopPlaces.NameOfTool)
                 .Append(StopPlaces.Models)
                 .Distinct(StringComparer.Ordinal),
@@ -80,7 +79,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
         var asked = await units.QueryAsync(
             new Statement(
                 $"""
-                SELECT DISTINCT substr(args, 1, {Front}) FROM (SELECT kind, tool, args FROM {sql.Table(
+                SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes}) FROM (SELECT kind, tool, args FROM {sql.Table(
                     "effect_journal"
                 )} ORDER BY run_id DESC, seq DESC
                   LIMIT {Lately}) AS j WHERE kind = '{JournalKind.Intent}' AND tool LIKE '{StopPlaces.Models}@%' AND args IS NOT NULL
@@ -89,8 +88,18 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
             row => row.GetFieldValue<byte[]>(0),
             cancellationToken
         );
-        return [.. asked.SelectMany(StopPlaces.ModelsAtFront).Distinct(StringComparer.Ordinal)];
+        var answered = await InJournalAsync("model", "model IS NOT NULL", cancellationToken);
+        return [.. asked.SelectMany(args => ModelAddress.In(args)?.Names ?? []).Concat(answered).Distinct(StringComparer.Ordinal)];
     }
+
+    private Task<IReadOnlyList<string>> InJournalAsync(string column, string condition, CancellationToken cancellationToken) =>
+        TextsAsync(
+            $"""
+            SELECT DISTINCT {column} FROM (SELECT kind, tool, model FROM {sql.Table("effect_journal")} ORDER BY run_id DESC, seq DESC
+              LIMIT {Lately}) AS j WHERE {condition}
+            """,
+            cancellationToken
+        );
 
     private async Task<IReadOnlyList<string>> TenantsAsync(CancellationToken cancellationToken) =>
         [

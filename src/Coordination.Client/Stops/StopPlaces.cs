@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Coordination.Workers;
 
 /// <summary>The places a piece of work stands in: a stop of any of them covers it.</summary>
@@ -45,59 +43,15 @@ internal static class StopPlaces
 
     /// <summary>Those that one call has besides its step's, to be written behind them.</summary>
     /// <param name="tool">Its name or id.</param>
-    /// <param name="args">What it is made with: for a model <see cref="OfModel"/>.</param>
-    public static string OfCall(string tool, byte[]? args)
-    {
-        var place = Tool(tool);
-        return Lines([place, .. place == Tool(Models) && args is { Length: > 0 } ? NamesIn(args).Select(Model) : []]);
-    }
+    /// <param name="args">What it is made with: for a model its <see cref="ModelAddress"/>.</param>
+    public static string OfCall(string tool, byte[]? args) =>
+        Lines([Tool(tool), .. IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : []]);
 
-    /// <summary>Which model is asked, as the journal keeps it.</summary>
-    public static byte[] OfModel(string? model, string? provider) =>
-        model is null && provider is null ? [] : JsonSerializer.SerializeToUtf8Bytes(new { model, provider }, AgentJson.Options);
+    public static bool IsModelCall(string? tool) => tool is not null && NameOfTool(tool) == Models;
 
-    private static IEnumerable<string> NamesIn(byte[] args)
-    {
-        var asked = JsonSerializer.Deserialize<JsonElement>(args);
-        foreach (var name in new[] { "model", "provider" })
-        {
-            if (
-                asked.ValueKind == JsonValueKind.Object
-                && asked.TryGetProperty(name, out var said)
-                && said.ValueKind == JsonValueKind.String
-            )
-            {
-                yield return said.GetString()!;
-            }
-        }
-    }
-
-    /// <summary>The same names in the first bytes of what a call is made with, whatever follows them.</summary>
-    public static IReadOnlyList<string> ModelsAtFront(byte[] front)
-    {
-        var (names, member) = (new List<string>(), "");
-        var reader = new Utf8JsonReader(front, isFinalBlock: false, state: default);
-        try
-        {
-            while (reader.Read())
-            {
-                if (reader.CurrentDepth == 1 && reader.TokenType == JsonTokenType.PropertyName)
-                {
-                    member = reader.GetString()!;
-                }
-                else if (reader.CurrentDepth == 1 && reader.TokenType == JsonTokenType.String && member is "model" or "provider")
-                {
-                    names.Add(reader.GetString()!);
-                }
-            }
-        }
-        catch (JsonException)
-        {
-            // It is cut off in the middle of something that is no name.
-        }
-
-        return names;
-    }
+    /// <summary>The name in a place of a model; null for any other place.</summary>
+    public static string? ModelIn(string place) =>
+        place.StartsWith(ModelPrefix, StringComparison.Ordinal) ? place[ModelPrefix.Length..] : null;
 
     public static string Line(string place) => $"\n{place}\n";
 

@@ -169,7 +169,19 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
                 ),
             cancellationToken
         );
-        return [.. calls.Where(call => call.Places.Contains(StopPlaces.Line(place), StringComparison.Ordinal)).Select(call => call.Call)];
+        var (covered, models) = (new List<CallUnderWay>(), new AnsweringModels(units, TimeProvider.System));
+        foreach (var (places, call) in calls)
+        {
+            if (
+                places.Contains(StopPlaces.Line(place), StringComparison.Ordinal)
+                || await models.CoversAsync(place, places, cancellationToken)
+            )
+            {
+                covered.Add(call);
+            }
+        }
+
+        return covered;
     }
 
     private static string Places(string tenant, string agentType, string? owner, string envelope, Guid runId)

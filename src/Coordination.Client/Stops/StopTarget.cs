@@ -22,11 +22,14 @@ public sealed class StopTarget
     public static StopTarget Owner(string owner) => new(StopPlaces.Owner(Name(owner, nameof(owner))));
 
     /// <summary>All calls of a tool, in any of its versions. A step works on until it makes such a call.</summary>
-    /// <param name="tool">Its name, for example <c>refund</c>. Reads are not held up.</param>
+    /// <param name="tool">Its name, for example <c>refund</c>. This is the only kind of stop that also holds reads.</param>
     public static StopTarget Tool(string tool) => new(StopPlaces.Tool(Name(tool, nameof(tool))));
 
     /// <summary>All calls of a model, or of all models of a provider. A step works on until it makes such a call.</summary>
-    /// <param name="model">The model or its provider, as the agent's client names it: <c>gpt-5</c> or <c>openai</c>.</param>
+    /// <param name="model">
+    /// The model as the agent requests it or as it answers (<c>gpt-5</c>, <c>gpt-5-2025-08-07</c>), its endpoint (<c>api.openai.com</c>), or the name that
+    /// the SDK gives to all its providers (<c>openai</c>).
+    /// </param>
     public static StopTarget Model(string model) => new(StopPlaces.Model(Name(model, nameof(model))));
 
     /// <summary>One run, without those that its steps have asked for.</summary>

@@ -1,12 +1,12 @@
 using System.Text.Json;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Microsoft.Extensions.AI;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
 /// <summary>What an agent knows about the attempt it carries out. In tests use <see cref="TestAgentContext"/>.</summary>
-public abstract class AgentContext
+public abstract partial class AgentContext
 {
     private protected AgentContext() { }
 
@@ -51,24 +51,31 @@ public abstract class AgentContext
     public string EffectKey(string tool, params ReadOnlySpan<string> scope) => Workers.EffectKey.Of(Tenant, RunId, StepId, tool, scope);
 
     /// <summary>
-    /// Tells the run how far the work is, for people to see. Stored and sent at once; at most one report a second per attempt is sent, others
-    /// are dropped.
+    /// Tells the run how far the work is, for people to see. An attempt sends at most one report a second. Of the reports in between it sends the
+    /// newest, when the second is over or before the attempt ends.
     /// </summary>
     /// <param name="percent">0 to 100; null when unknown.</param>
     /// <param name="note">Up to 500 characters; longer ones are cut.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public abstract Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default);
 
+    /// <summary>The same as <see cref="AskPerson{T}"/>.</summary>
+    /// <inheritdoc cref="AskPerson{T}"/>
+    public T Ask<T>(string questionId, string question, TimeSpan? openFor = null) => AskPerson<T>(questionId, question, openFor);
+
     /// <summary>
-    /// The answer to a question, if it was given; otherwise ends the attempt with <see cref="InputRequiredException"/> and the step waits, durably and
-    /// without holding anything. When the answer arrives a new attempt starts from the beginning and this call returns it.
+    /// Returns a person's answer to a question. Without one it suspends the attempt with <see cref="InputRequiredException"/>, and the step waits durably
+    /// without a slot. When the answer arrives, a new attempt starts from the agent's first line and this call returns it. An answer that does not fit
+    /// <typeparamref name="T"/> is refused, and the question stays open.
     /// </summary>
-    /// <param name="questionId">Names the question within the step. 1 to 100 characters.</param>
-    /// <param name="question">For a person or agent to read. 1 to 2,000 characters.</param>
+    /// <param name="questionId">
+    /// Names the question within the step, 1 to 100 characters. A later use of the id in the same attempt with another text is a new question, <c>id#2</c>.
+    /// </param>
+    /// <param name="question">For a person or agent to read, 1 to 32,000 characters.</param>
     /// <param name="openFor">How long the question stays open; null: until the run's deadline.</param>
-    /// <exception cref="InputRequiredException">No answer yet. Let it pass.</exception>
-    /// <exception cref="PermanentFailure">The answer does not fit <typeparamref name="T"/>.</exception>
-    public T Ask<T>(string questionId, string question, TimeSpan? openFor = null)
+    /// <exception cref="InputRequiredException">There is no answer yet. Catching it changes nothing: the attempt is suspended.</exception>
+    /// <exception cref="PermanentFailure">The question is too long.</exception>
+    public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(questionId);
         ArgumentException.ThrowIfNullOrWhiteSpace(question);
@@ -85,12 +92,7 @@ public abstract class AgentContext
             throw new ArgumentException($"'{questionId}' is the question whether the step may call more runs.", nameof(questionId));
         }
 
-        if (!Answers.TryGetValue(questionId, out var answer))
-        {
-            throw new InputRequiredException(questionId, question, AgentJson.SchemaOf<T>(), openFor);
-        }
-
-        return AgentValue.TryRead<T>(answer, $"answers.{questionId}", out var value, out var problem) ? value! : throw problem!;
+        return Questions.Ask<T>(questionId, question, openFor);
     }
 
     /// <summary>
@@ -175,56 +177,6 @@ public abstract class AgentContext
         );
     }
 
-    /// <summary>
-    /// A model whose answers are kept: every later attempt of the step reads them instead of asking again. Tokens and cost are counted into the run. Use it below
-    /// function invocation (<c>context.Model(client).AsBuilder().UseFunctionInvocation().Build()</c>), so that every turn is kept by itself.
-    /// </summary>
-    /// <param name="client">The provider's client. Retries belong to the effect: put <see cref="EffectHttpHandler"/> into its HTTP pipeline, and the SDK's own do not reach the provider.</param>
-    /// <param name="price">To count money; null: tokens only.</param>
-    public IChatClient Model(IChatClient client, ModelPrice? price = null) => new JournaledChatClient(client, Session, price);
-
-    /// <summary>
-    /// A function for a model to call, as an effect of this step. Failures that the model can do something about are told to it; the others are thrown: let them end the
-    /// conversation (<c>UseFunctionInvocation(configure: c => c.MaximumConsecutiveErrorsPerRequest = 0)</c>) instead of paying for further turns.
-    /// </summary>
-    /// <exception cref="ArgumentException">The tool is to be asked whether it happened, which a function cannot be.</exception>
-    /// <param name="function">What is called.</param>
-    /// <param name="tool">What it does outside.</param>
-    /// <param name="decision">For a tool with a <see cref="EffectTool.Tier"/>: allows one call, with the arguments that were decided.</param>
-    public AIFunction Tool(AIFunction function, EffectTool tool, DecisionToken? decision = null)
-    {
-        ArgumentNullException.ThrowIfNull(tool);
-        return tool.Class == EffectClass.Probed || tool.VerifiedWithin is not null
-            ? throw new ArgumentException(
-                $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
-                nameof(tool)
-            )
-            : new EffectFunction(function, tool, decision, Session);
-    }
-
-    /// <summary>Asks a model once; later attempts read the answer.</summary>
-    /// <exception cref="EffectFailure">It did not answer, after everything that may be tried.</exception>
-    public Task<ChatResponse> Ask(IChatClient client, IList<ChatMessage> messages, ChatOptions? options = null, ModelPrice? price = null) =>
-        Model(client, price).GetResponseAsync(messages, options);
-
-    /// <summary>
-    /// Asks a model for a value. The answer is judged by the type's JSON schema, its data annotations and <paramref name="check"/>; a refused one is asked for
-    /// once more with the reason.
-    /// </summary>
-    /// <param name="client">The provider's client.</param>
-    /// <param name="messages">The prompt.</param>
-    /// <param name="check">What is wrong with the value, for the model to read; null: nothing.</param>
-    /// <param name="options">The model's options; the response format is set here.</param>
-    /// <param name="price">To count money; null: tokens only.</param>
-    /// <exception cref="EffectFailure">No answer, or (QUALITY_REJECTED) none that was accepted.</exception>
-    public Task<T> Ask<T>(
-        IChatClient client,
-        IList<ChatMessage> messages,
-        Func<T, string?>? check = null,
-        ChatOptions? options = null,
-        ModelPrice? price = null
-    ) => ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
-
     /// <summary>The time, the same one in every attempt of the step.</summary>
     public DateTimeOffset Now() => Session.Values.Now();
 
@@ -256,6 +208,7 @@ public abstract class AgentContext
         Session.Failures.Miss(what, failure);
     }
 
+#pragma warning disable RS0026 // The two overloads differ in their second parameter, which is required.
     /// <summary>
     /// Calls a run and waits for its end, durably: the step gives its place back, uses up no attempt, and begins again from its first line when the run is over; then this call
     /// returns at once. Several that are awaited together run side by side.
@@ -277,20 +230,57 @@ public abstract class AgentContext
         return StartAsync(name, plan, cancellationToken);
     }
 
-    private protected virtual Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken) =>
-        (
+    /// <summary>
+    /// Starts a child run of one step and returns that step's output. It waits as <see cref="CallAsync(string, RunPlan, CancellationToken)"/> does.
+    /// </summary>
+    /// <typeparam name="T">The output. Members that it does not declare are ignored.</typeparam>
+    /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
+    /// <param name="agentType">The agent type that carries out the step. It is also the name of the plan and the id of the step.</param>
+    /// <param name="input">The step's input, an object.</param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <exception cref="RunFailure">The child run did not complete.</exception>
+    /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="T"/>.</exception>
+    public async Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default)
+    {
+        var run = await CallAsync(name, Plan.Named(agentType).Step(agentType, agentType, input).Build(), cancellationToken);
+        return run.Outputs.Count != 1 ? throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid)
+            : AgentValue.TryRead<T>(run.Outputs.Values.First(), $"runs.{name}", ReadRules.Tolerant, out var value, out var problem) ? value!
+            : throw problem!;
+    }
+
+#pragma warning restore RS0026
+
+    private protected virtual Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
+    {
+        var calls =
             Calls
             ?? throw new InvalidOperationException(
                 $"Agent type '{AgentType}' cannot call runs here: votes wait for nothing, and what is registered as Inline runs inside a database transaction."
-            )
-        ).CallAsync(name, plan, cancellationToken);
+            );
+        return Session.SuspendableAsync(() => calls.CallAsync(name, plan, cancellationToken));
+    }
+
+    /// <inheritdoc cref="AgentOptions.ValidateNestedInput"/>
+    internal bool ValidatesNestedInput { get; init; }
+
+    /// <summary>An inline agent has no session, and can still ask a question.</summary>
+    private protected virtual EffectSession? SessionIfAny => Effects;
+
+    internal Suspension Suspension =>
+        SessionIfAny?.Suspension ?? LazyInitializer.EnsureInitialized(ref field, () => new Suspension(TimeProvider.System));
+
+    internal StepQuestions Questions =>
+        LazyInitializer.EnsureInitialized(
+            ref field,
+            () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension)
+        );
 
     internal StepCalls? Calls { get; init; }
 
     internal EffectSession? Effects { get; init; }
 
-    internal virtual EffectSession Session =>
-        Effects
+    internal EffectSession Session =>
+        SessionIfAny
         ?? throw new InvalidOperationException(
             $"Agent type '{AgentType}' is registered as Inline: it runs inside a database transaction and touches nothing outside. Remove AgentOptions.Inline."
         );

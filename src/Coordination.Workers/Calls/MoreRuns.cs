@@ -17,5 +17,8 @@ internal static class MoreRuns
             $"May the step call more runs? {why.TrimEnd('.')}. Say true to let it go on, false if it seems to go round in circles.",
             AgentJson.SchemaOf<bool>(),
             openFor: null
-        );
+        )
+        {
+            IsFromAgent = true,
+        };
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -6,20 +5,14 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The runs a step calls. Each has its id from the step and its name, so that a step which begins again finds them. What has not ended while the step may wait in its place
-/// ends the attempt with <see cref="RunsAwaited"/>; whatever the agent makes of that, the step goes on when one of them is over.
+/// The child runs of a step. Each has its id from the step and its name, so that a step which begins again finds them. A child run that has not ended
+/// by the time the attempt is idle suspends it with <see cref="RunsAwaited"/>, and the step resumes when one of its child runs ends.
 /// </summary>
-internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings settings)
+internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
-    private readonly ConcurrentDictionary<string, byte> awaited = new(StringComparer.Ordinal);
-    private InputRequiredException? question;
-
-    /// <summary>What the step has to wait for, whatever its agent has returned or thrown; null when it waits for nothing.</summary>
-    public Exception? Waiting =>
-        question as Exception ?? (awaited.IsEmpty ? null : new RunsAwaited([.. awaited.Keys.Order(StringComparer.Ordinal)]));
-
     public async Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken)
     {
+        suspension.ThrowIfRaised();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
         var end = await EndAsync(name, plan, allowed: false, either.Token);
         if (end is { Status: "rejected", Reason: ReasonCode.DepthExceeded })
@@ -27,6 +20,7 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
             end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, either.Token) : end;
         }
 
+        suspension.Activity.ChildRunEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
@@ -37,8 +31,10 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
         try
         {
             end =
-                await runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken)
-                ?? await runs.EndAsync(id, settings.InPlace(), cancellationToken);
+                await suspension.Activity.TrackAsync(
+                    $"{id}",
+                    () => runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken)
+                ) ?? await EndBeforeIdleAsync(id, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)
         {
@@ -48,18 +44,35 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
             );
         }
 
-        if (end is not null)
-        {
-            return end;
-        }
+        return end ?? throw suspension.Raise(new RunsAwaited([name]));
+    }
 
-        awaited[name] = 0;
-        throw new RunsAwaited([name]);
+    /// <summary>The child run if it ends while the attempt keeps its slot; otherwise null.</summary>
+    private async Task<RunInfo?> EndBeforeIdleAsync(Guid id, CancellationToken cancellationToken)
+    {
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var inPlace = settings.InPlace();
+        var idle = suspension.IdleAsync(inPlace, decided.Token);
+        var ended = runs.EndAsync(id, inPlace + RunsAwaited.Longest, decided.Token);
+        try
+        {
+            if (await Task.WhenAny(ended, idle) == ended && await ended is { } end)
+            {
+                return end;
+            }
+
+            await idle;
+            return null;
+        }
+        finally
+        {
+            await decided.CancelAsync();
+        }
     }
 
     /// <summary>Whether a person lets the step call more runs than its tree may have.</summary>
     /// <exception cref="InputRequiredException">Nobody has said so yet.</exception>
-    private bool IsAllowed(RunInfo refused) => MoreRuns.Said(settings.Answers) ?? throw (question = MoreRuns.Question(WhyOf(refused)));
+    private bool IsAllowed(RunInfo refused) => MoreRuns.Said(settings.Answers) ?? throw suspension.Raise(MoreRuns.Question(WhyOf(refused)));
 
     private static string WhyOf(RunInfo refused) =>
         refused.Problems is { ValueKind: JsonValueKind.Array } problems
@@ -84,16 +97,4 @@ internal sealed record CallSettings
 
     /// <summary>Stops the attempt.</summary>
     public required CancellationToken Stop { get; init; }
-}
-
-/// <summary>The step goes on when a run that it has called is over. Never seen by the run: it ends the attempt, not the step.</summary>
-internal sealed class RunsAwaited(IReadOnlyList<string> names) : Exception($"The step waits for {Named(names)}.")
-{
-    /// <summary>Should it not be woken, it looks for itself.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromMinutes(30);
-
-    public Rest From(DateTimeOffset now) => new(now + Longest, Named(names)) { IsWoken = true };
-
-    private static string Named(IReadOnlyList<string> names) =>
-        names.Count == 1 ? $"run '{names[0]}'" : $"{names.Count} runs: {string.Join(", ", names)}";
 }

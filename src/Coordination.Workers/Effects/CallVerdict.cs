@@ -18,7 +18,8 @@ internal readonly record struct CallVerdict(bool Certain, bool Retryable, string
 /// <list type="table">
 /// <item><term><see cref="PermanentFailure"/> of the agent's code</term><description>not done, not again</description></item>
 /// <item><term><see cref="TransientFailure"/> of the agent's code</term><description>not done, again</description></item>
-/// <item><term>HTTP 429</term><description>not done, again, not before <c>Retry-After</c></description></item>
+/// <item><term>HTTP 4xx for an exhausted quota</term><description>not done, not again</description></item>
+/// <item><term>other HTTP 429</term><description>not done, again, not before <c>Retry-After</c></description></item>
 /// <item><term>HTTP 408, 425</term><description>425 not done, 408 perhaps done; again</description></item>
 /// <item><term>HTTP 409 of a call with a key</term><description>perhaps done, again: the target is still busy with the same key</description></item>
 /// <item><term>other HTTP 4xx</term><description>not done, not again</description></item>
@@ -72,9 +73,15 @@ internal static class CallErrors
             ),
             IOException => new(false, true, ReasonCode.Degraded, "The connection broke."),
             JsonException => new(false, false, ReasonCode.ContractInvalid, "The answer could not be read."),
-            _ when status is { } seen => Status(seen, retryAfter, isKeyed) with { Certain = (int)seen == 429 },
+            _ when status is { } seen => Status(seen, retryAfter, isKeyed, ProviderErrors.CodeOf(error)) with
+            {
+                Certain = (int)seen == 429,
+            },
             // It tells of the last try alone: one before, which the SDK made by itself, may have reached the target.
-            _ when SdkErrors.StatusOf(error) is { } carried => Status(carried, retryAfter, isKeyed) with { Certain = false },
+            _ when SdkErrors.StatusOf(error) is { } carried => Status(carried, retryAfter, isKeyed, ProviderErrors.CodeOf(error)) with
+            {
+                Certain = false,
+            },
             { InnerException: { } inner } => Read(inner, retryAfter, isKeyed: isKeyed) with { Certain = false },
             _ => new(false, false, ReasonCode.NonRetryable, $"{error.GetType().Name} in the call."),
         };
@@ -88,11 +95,12 @@ internal static class CallErrors
             Certain = each.All(one => one.Certain),
         };
 
-    private static CallVerdict Status(HttpStatusCode status, TimeSpan? retryAfter, bool isKeyed)
+    private static CallVerdict Status(HttpStatusCode status, TimeSpan? retryAfter, bool isKeyed, string? providerCode = null)
     {
-        var said = $"HTTP {(int)status}.";
+        var said = ProviderErrors.Describe(status, providerCode);
         return (int)status switch
         {
+            < 500 when ProviderErrors.IsExhaustedQuota(providerCode) => new(true, false, ReasonCode.NonRetryable, said),
             429 => new(true, true, ReasonCode.RateLimited, said, retryAfter),
             408 => new(false, true, ReasonCode.Degraded, said, retryAfter),
             425 => new(true, true, ReasonCode.Degraded, said, retryAfter),

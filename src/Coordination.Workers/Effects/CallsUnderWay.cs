@@ -9,17 +9,15 @@ internal sealed class CallsUnderWay
     /// <summary>The agent has ended: what it left running may begin nothing more.</summary>
     private bool closed;
 
-    /// <summary>Carries the effect out, or waits for the same one that is under way already.</summary>
+    /// <summary>
+    /// Carries the effect out. Callers with the same key take turns in the order of their arrival, so that each is told what a replay would tell it.
+    /// </summary>
     public Task<EffectState> JoinAsync(EffectIntent intent, Func<Task<EffectState>> carryOut)
     {
-        TaskCompletionSource<EffectState> mine;
+        var mine = new TaskCompletionSource<EffectState>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task? previous;
         lock (gate)
         {
-            if (running.TryGetValue(intent.Key, out var other))
-            {
-                return other;
-            }
-
             if (closed)
             {
                 throw new InvalidOperationException(
@@ -27,8 +25,8 @@ internal sealed class CallsUnderWay
                 );
             }
 
-            mine = new TaskCompletionSource<EffectState>(TaskCreationOptions.RunContinuationsAsynchronously);
-            running.Add(intent.Key, mine.Task);
+            previous = running.GetValueOrDefault(intent.Key);
+            running[intent.Key] = mine.Task;
         }
 
         _ = RunAsync();
@@ -38,6 +36,7 @@ internal sealed class CallsUnderWay
         {
             try
             {
+                await (previous ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 var state = await carryOut().ConfigureAwait(false);
                 Leave();
                 mine.SetResult(state);
@@ -53,7 +52,10 @@ internal sealed class CallsUnderWay
         {
             lock (gate)
             {
-                running.Remove(intent.Key);
+                if (running[intent.Key] == mine.Task)
+                {
+                    running.Remove(intent.Key);
+                }
             }
         }
     }

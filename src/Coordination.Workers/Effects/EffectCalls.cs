@@ -1,9 +1,17 @@
+using System.Runtime.ExceptionServices;
+using Coordination.Contracts;
 using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
 /// <summary>Makes one call of an effect: admit, intend, call, record, each committed before the next.</summary>
-internal sealed class EffectCalls(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
+internal sealed class EffectCalls(
+    SessionSettings settings,
+    StepJournal journal,
+    EffectLedger ledger,
+    StepFailures failures,
+    Suspension suspension
+)
 {
     /// <summary>Bytes of arguments that the journal keeps.</summary>
     public const int MostArgs = 64 * 1024;
@@ -38,17 +46,24 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
         var planned = new PlannedCall(intent, ledger.Find(intent.Key));
         foreach (var gate in Gates)
         {
-            if (await gate.RefusalAsync(planned, cancellationToken) is { } refusal)
+            switch (await gate.RefusalAsync(planned, cancellationToken))
             {
-                throw refusal;
+                case { RetryAfter: not null } when intent.Tool.FailsFast && planned.Known is { Code: { } code } known:
+                    var last = new CallVerdict(Certain: true, Retryable: false, code, known.Detail);
+                    await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Failed, last));
+                    return null;
+                case { } refusal:
+                    throw refusal;
             }
         }
 
         if (planned.PauseFrom(journal.Now) is { Ticks: > 0 } pause)
         {
-            await Task.Delay(pause, settings.Time, cancellationToken);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, intent.Cancellation);
+            await Task.Delay(pause, settings.Time, either.Token);
         }
 
+        suspension.ThrowIfRaised();
         switch (await ledger.IntendAsync(intent, Intention(intent), planned.Redeems))
         {
             case AppendResult.Changed:
@@ -73,10 +88,24 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
             KeyHeader = intent.Tool.KeyHeader,
             ThrowIfLost = journal.ThrowIfLost,
             Outer = EffectScope.Current,
+            IsRepeatable = intent.Tool.Class is EffectClass.Pure or EffectClass.Idempotent or EffectClass.Keyed,
         };
+        var returned = false;
         try
         {
             var result = await OnceAsync(intent, call, scope, cancellationToken);
+            returned = true;
+            if (scope.SuspendedBy is { } swallowed)
+            {
+                throw swallowed;
+            }
+
+            if (!intent.IsAnnounced && settings.StopCause() == StopCause.Shutdown)
+            {
+                // The read may have caught the cancellation and returned an error text. Reading again costs nothing.
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+
             Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
             var took = settings.Time.GetElapsedTime(started);
             settings.Times.Add(intent.Tool.Line, took);
@@ -101,22 +130,55 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
             Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoRecorded : Failpoints.EffectRecorded);
             return ledger.Find(intent.Key) is { Status: EffectStatus.Succeeded } made ? made : null;
         }
-        catch (Exception error)
-            when (error is not (FailpointException or InputRequiredException) && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
+        catch (Exception error) when (error is not FailpointException && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
         {
+            if (scope.SuspendedBy is { } signal)
+            {
+                await SuspendedAsync(intent, scope, signal, escaped: !returned && Wraps(error, signal));
+                ExceptionDispatchInfo.Throw(signal);
+            }
+
+            if (scope.IsRepeatable && intent.IsKept && StepRest.PutOff(error) is not null)
+            {
+                // A nested call backs off. This one has not failed, and is repeated with the same key when the step resumes.
+                throw;
+            }
+
             await FailedAsync(planned, error, scope, settings.Time.GetElapsedTime(started), cancellationToken);
             return null;
         }
     }
+
+    /// <summary>
+    /// Records a call that a suspension has ended as not done, if it cannot have acted. Otherwise the call stays open, as after a crash, and its class
+    /// decides what happens when the step resumes.
+    /// </summary>
+    private async Task SuspendedAsync(EffectIntent intent, EffectScope scope, Exception signal, bool escaped)
+    {
+        // An author who asks a person or starts a child run inside a call knows that it runs again. A stop or a doubt can hit any nested call.
+        var isAuthorsWait = signal is RunsAwaited or InputRequiredException { IsFromAgent: true };
+        var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
+        if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
+        {
+            var outcome = journal.Outcome(intent, EffectStatus.NotDone) with { Detail = "The step was suspended inside the call." };
+            await ledger.SettleAsync(intent, outcome);
+        }
+    }
+
+    private static bool Wraps(Exception? error, Exception signal) =>
+        error is AggregateException several
+            ? several.InnerExceptions.Any(one => Wraps(one, signal))
+            : error is not null && (error == signal || Wraps(error.InnerException, signal));
 
     private JournalRecord Intention(EffectIntent intent) =>
         journal.Record(JournalKind.Intent, intent) with
         {
             Args = intent.Args.Length <= MostArgs ? intent.Args : null,
             CallPlaces = StopPlaces.OfCall(intent.Tool.Id, intent.Args),
-            Detail = intent.Decision is { } decision
-                ? Text.Bounded($"allowed by ballot {decision.BallotId}: {decision.Option}", 500)
-                : null,
+            Detail = NestedEffects.Detail(
+                intent.Decision is { } decision ? $"allowed by ballot {decision.BallotId}: {decision.Option}" : null,
+                EffectScope.Current
+            ),
         };
 
     private async Task<T> OnceAsync<T>(
@@ -127,7 +189,7 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
     )
     {
         using var timeout = new CancellationTokenSource(intent.Tool.Timeout, settings.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken, intent.Cancellation);
         // Ends with this method: what is ambient flows down, never up.
         EffectScope.Current = scope;
         return await call(intent.Key, either.Token);
@@ -139,7 +201,18 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
         var intent = call.Intent;
         var verdict = CallErrors.Read(error, scope.RetryAfter, scope.Status, intent.Tool.Class == EffectClass.Keyed);
         var state = ledger.Find(intent.Key)!;
-        var status = EffectRules.After(intent.Tool, verdict, state.Failures, state.MayHaveHappened);
+        if (InterruptedBy(intent, cancellationToken) is { } token)
+        {
+            var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
+            var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
+            var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
+            await ledger.SettleAsync(intent, outcome with { DurationMs = (long)took.TotalMilliseconds });
+            throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
+        }
+
+        // A read that fails fast counts every refusal, also one that names a time.
+        var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
+        var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
         var delay = DelayAfter(intent.Tool, state.Failures + 1, call.Number, verdict.RetryAfter);
         var again =
             status is EffectStatus.Retryable or EffectStatus.NotDone
@@ -183,10 +256,18 @@ internal sealed class EffectCalls(SessionSettings settings, StepJournal journal,
         }
     }
 
+    /// <summary>The token of our own that has ended the call. The attempt's timeout is none: then the target was too slow.</summary>
+    private CancellationToken? InterruptedBy(EffectIntent intent, CancellationToken stop) =>
+        settings.StopCause() == StopCause.TimedOut ? null
+        : stop.IsCancellationRequested ? stop
+        : intent.Cancellation.IsCancellationRequested ? intent.Cancellation
+        : null;
+
     private TimeSpan DelayAfter(EffectTool tool, int failed, int calls, TimeSpan? retryAfter)
     {
         var plan = (settings.Order as CarryOutOrder)?.Retry;
-        var isBeforeLast = failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Order.Compensating;
+        var isBeforeLast =
+            failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Order.Compensating && !tool.FailsFast;
         return RetryDelays.After(retryAfter is null ? failed : calls, retryAfter, settings.Jitter(), plan)
             + (isBeforeLast ? RetryDelays.BeforeLast(settings.OutageAllowance, settings.Jitter()) : TimeSpan.Zero);
     }

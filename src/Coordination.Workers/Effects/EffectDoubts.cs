@@ -4,13 +4,10 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>Finds out what became of an effect when a plain call is not the way: asks the target, or a person.</summary>
-internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal, EffectLedger ledger)
+internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal, EffectLedger ledger, Suspension suspension)
 {
     private const int MostProbes = 3;
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>A person must be asked: it outranks whatever the agent makes of it.</summary>
-    public InputRequiredException? Parked { get; private set; }
 
     public async Task ProbeAsync<T>(
         EffectIntent intent,
@@ -87,11 +84,11 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         }
 
         settings.Logger.EffectInDoubt(intent.Tool.Id, intent.ScopeText, known.QuestionId);
-        throw Parked = new InputRequiredException(
-            known.QuestionId,
-            Question(intent, known, problem),
-            EffectAnswer.SchemaOf<T>(),
-            openFor: null
+        throw suspension.Raise(
+            new InputRequiredException(known.QuestionId, Question(intent, known, problem), EffectAnswer.SchemaOf<T>(), openFor: null)
+            {
+                RefusesAnswer = problem is not null,
+            }
         );
     }
 

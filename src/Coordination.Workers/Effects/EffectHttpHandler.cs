@@ -12,6 +12,8 @@ public sealed class EffectHttpHandler : DelegatingHandler
     /// <summary>The header's name where the tool names no other (draft-ietf-httpapi-idempotency-key-header).</summary>
     public const string KeyHeader = "Idempotency-Key";
 
+    private const int MaxErrorBody = 256 * 1024;
+
     /// <summary>For a handler chain that is built by others.</summary>
     public EffectHttpHandler() { }
 
@@ -32,7 +34,7 @@ public sealed class EffectHttpHandler : DelegatingHandler
         {
             return before.Error is { } thrown
                 ? throw new HttpRequestException($"{what} has failed in this call; the effect decides about another one.", thrown)
-                : new HttpResponseMessage(before.Status) { RequestMessage = request };
+                : new HttpResponseMessage(before.Status) { RequestMessage = request, Content = ContentOf(before) };
         }
 
         if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head && !request.Headers.Contains(scope.KeyHeader))
@@ -41,13 +43,15 @@ public sealed class EffectHttpHandler : DelegatingHandler
         }
 
         scope.ThrowIfLost();
+        scope.Sent(request.Method);
 
         try
         {
             var response = await base.SendAsync(request, cancellationToken);
             if ((int)response.StatusCode is 408 or 425 or 429 or >= 500)
             {
-                scope.Failed(what, new FailedRequest(response.StatusCode, Taken(response.Headers), null));
+                var failed = new FailedRequest(response.StatusCode, Taken(response.Headers), null);
+                scope.Failed(what, failed with { Body = await BodyAsync(response, cancellationToken) });
             }
 
             return response;
@@ -59,6 +63,30 @@ public sealed class EffectHttpHandler : DelegatingHandler
             throw;
         }
     }
+
+    /// <summary>Buffers an error's body, so that the SDK reads the provider's error code on its own retries, too.</summary>
+    private static async Task<(byte[], MediaTypeHeaderValue?)?> BodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        if (response.Content.Headers.ContentLength > MaxErrorBody)
+        {
+            return null;
+        }
+
+        try
+        {
+            await response.Content.LoadIntoBufferAsync(MaxErrorBody, cancellationToken);
+            return (await response.Content.ReadAsByteArrayAsync(cancellationToken), response.Content.Headers.ContentType);
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException)
+        {
+            // The body is partly consumed. The status alone still says how the request ended.
+            response.Content = null;
+            return null;
+        }
+    }
+
+    private static ByteArrayContent? ContentOf(FailedRequest failed) =>
+        failed.Body is var (bytes, type) ? new ByteArrayContent(bytes) { Headers = { ContentType = type } } : null;
 
     /// <summary>Takes the target's wish out of its answer: the effect heeds it, while an SDK would sleep for it within the call.</summary>
     private static TimeSpan? Taken(HttpResponseHeaders headers)

@@ -35,6 +35,9 @@ internal sealed record EffectIntent
     /// <summary>Whether the effect has a row of its own that keeps two processes from doing it both; reads and model calls have none.</summary>
     public bool IsKept { get; init; } = true;
 
+    /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>
+    public CancellationToken Cancellation { get; init; }
+
     /// <exception cref="ArgumentException">The arguments lack a member of the scope, or the tool's declaration is not valid.</exception>
     public static EffectIntent Of(EffectTool tool, object? args, string tenant, Guid runId, string step, DecisionToken? decision = null)
     {

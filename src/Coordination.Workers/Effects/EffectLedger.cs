@@ -11,6 +11,7 @@ internal sealed class EffectLedger(
     StepJournal journal,
     TakenValues values,
     KeptValues kept,
+    QuestionIds questions,
     StepFailures failures
 )
 {
@@ -20,6 +21,9 @@ internal sealed class EffectLedger(
 
     /// <summary>When this process began to act for the step; whoever acted before has stopped waiting by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
+
+    /// <summary>The tools that had succeeded when this attempt resumed, in the order of their first success.</summary>
+    public IReadOnlyList<string> ToolsBySuccess { get; private set; } = [];
 
     /// <summary>Whether the end of anything this step did outside is not known.</summary>
     public bool HasDoubt
@@ -57,33 +61,24 @@ internal sealed class EffectLedger(
 
         values.Replay(records);
         kept.Replay(records);
+        questions.Replay(records);
+        ToolsBySuccess =
+        [
+            .. records.Where(r => r.Key is not null && r.Status == Words.Of(EffectStatus.Succeeded)).Select(r => r.Tool!).Distinct(),
+        ];
     }
 
-    /// <summary>What was done outside and is not among these keys.</summary>
-    public IReadOnlyList<string> MadeBesides(ICollection<string> keys)
-    {
-        if (!resumed)
-        {
-            return [];
-        }
+    /// <summary>Whether the attempt has read the journal. The first attempt of a step has nothing to read.</summary>
+    public bool IsResumed => resumed;
 
+    /// <summary>The effects that fit a condition, in the order of their first calls.</summary>
+    public IReadOnlyList<EffectState> Where(Func<EffectState, bool> condition)
+    {
         lock (gate)
         {
-            return
-            [
-                .. states
-                    .Values.Where(s =>
-                        s.Class is not EffectClass.Pure
-                        && s.Status is EffectStatus.Succeeded or EffectStatus.Accepted
-                        && !keys.Contains(s.Key)
-                    )
-                    .Take(MostTold)
-                    .Select(s => $"{s.Tool} ({s.Key})"),
-            ];
+            return [.. states.Values.Where(condition)];
         }
     }
-
-    private const int MostTold = 20;
 
     public EffectState? Find(string key)
     {
@@ -100,6 +95,11 @@ internal sealed class EffectLedger(
         var change = intent.IsKept
             ? new EffectChange(intent, EffectStatus.Open, IsCall: true, Find(intent.Key)?.Version ?? 0, redeems)
             : null;
+        if (!intent.IsAnnounced)
+        {
+            await journal.AdmitReadAsync(record);
+        }
+
         var result = intent.IsAnnounced ? await journal.AppendAsync(record, change) : AppendResult.Stored;
         if (result == AppendResult.Stored)
         {

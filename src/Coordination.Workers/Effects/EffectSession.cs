@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
@@ -19,20 +18,30 @@ internal sealed class EffectSession
     private readonly EffectCalls calls;
     private readonly EffectDoubts doubts;
     private readonly CallsUnderWay underWay = new();
-    private readonly ConcurrentDictionary<string, byte> asked = new(StringComparer.Ordinal);
+    private readonly ReplayGuard replay;
 
     public EffectSession(SessionSettings settings, IEffectJournal records)
     {
         this.settings = settings;
         journal = new StepJournal(settings, records);
-        Values = new TakenValues(journal, settings.Jitter);
+        Suspension = new Suspension(settings.Time);
+        Values = new TakenValues(journal, settings.Jitter, Suspension);
         Failures = new StepFailures(journal);
         Models = new ModelSpending(settings, journal, Failures);
-        Kept = new KeptValues(journal);
-        ledger = new EffectLedger(settings, journal, Values, Kept, Failures);
-        calls = new EffectCalls(settings, journal, ledger, Failures);
-        doubts = new EffectDoubts(settings, journal, ledger);
+        Kept = new KeptValues(journal, Suspension);
+        QuestionIds = new QuestionIds(journal);
+        ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Failures);
+        calls = new EffectCalls(settings, journal, ledger, Failures, Suspension);
+        doubts = new EffectDoubts(settings, journal, ledger, Suspension);
+        replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
+        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]));
     }
+
+    public Suspension Suspension { get; }
+
+    public QuestionIds QuestionIds { get; }
+
+    public ModelKeys ModelKeys { get; }
 
     public TakenValues Values { get; }
 
@@ -48,14 +57,14 @@ internal sealed class EffectSession
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
     public bool HasDoubt => ledger.HasDoubt;
 
-    /// <inheritdoc cref="EffectDoubts.Parked"/>
-    public InputRequiredException? Parked => doubts.Parked;
+    /// <inheritdoc cref="ReplayGuard.Forgotten"/>
+    public IReadOnlyList<string> Forgotten => replay.Forgotten;
 
-    /// <summary>A stop has refused a call of this attempt, whatever the agent made of that.</summary>
-    public StepHeld? Held { get; private set; }
+    /// <inheritdoc cref="EffectLedger.ToolsBySuccess"/>
+    public IReadOnlyList<string> ToolsBySuccess => ledger.ToolsBySuccess;
 
-    /// <summary>Effects that the step has made before and that this attempt has not asked for: the agent went another way.</summary>
-    public IReadOnlyList<string> Forgotten => ledger.MadeBesides(asked.Keys);
+    /// <summary>What has become of an effect so far; null if the step has never called it.</summary>
+    public EffectState? Find(string key) => ledger.Find(key);
 
     /// <inheritdoc cref="EffectLedger.ResumeAsync"/>
     public Task ResumeAsync(CancellationToken cancellationToken) => ledger.ResumeAsync(cancellationToken);
@@ -104,19 +113,32 @@ internal sealed class EffectSession
         }
 
         // To its end even when the attempt is stopped: the call has the token, and how it ended must be recorded.
-        asked[intent.Key] = 0;
-        EffectState state;
+        replay.Requested(intent.Key);
+        var state = await underWay.JoinAsync(
+            intent,
+            () =>
+                Suspension.Activity.TrackAsync(
+                    intent.Key,
+                    () => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop))
+                )
+        );
+        replay.Received(state);
+        return await ResultOfAsync<T>(intent, state);
+    }
+
+    /// <summary>Runs a call of the library and records a stop or a shutdown that ends it, so that the agent cannot take either for a failure.</summary>
+    public async Task<T> SuspendableAsync<T>(Func<Task<T>> call)
+    {
         try
         {
-            state = await underWay.JoinAsync(intent, () => CarryOutAsync(intent, call, probe, notes, settings.Stop));
+            return await call();
         }
-        catch (StepHeld held)
+        catch (Exception signal)
+            when (signal is StepHeld || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown))
         {
-            Held = held;
+            Suspension.Raise(signal);
             throw;
         }
-
-        return state.ArgsHash == intent.ArgsHash ? await ResultOfAsync<T>(intent, state) : throw await ConflictAsync(intent, state);
     }
 
     private async Task<EffectState> CarryOutAsync<T>(
@@ -130,6 +152,7 @@ internal sealed class EffectSession
         for (var found = true; ; found = false)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            Suspension.ThrowIfRaised();
             var known = ledger.Find(intent.Key);
             switch (EffectRules.Next(known, intent, probe is not null, journal.Now))
             {
@@ -152,6 +175,12 @@ internal sealed class EffectSession
                     await doubts.ProbeAsync(intent, known!, probe!, cancellationToken);
                     break;
                 default:
+                    intent.Cancellation.ThrowIfCancellationRequested();
+                    if (known is null)
+                    {
+                        await replay.AdmitAsync(intent, cancellationToken);
+                    }
+
                     if (await calls.MakeAsync(intent, call, notes, cancellationToken) is { } made)
                     {
                         Failures.Rely(made);
@@ -199,41 +228,35 @@ internal sealed class EffectSession
     }
 
     /// <summary>Reads are told apart by all their arguments.</summary>
-    public EffectIntent ReadIntent(EffectTool tool, object? args)
-    {
-        var intent = Intent(tool, args);
-        return intent with
+    public EffectIntent ReadIntent(EffectTool tool, object? args) => KeyedByArguments(Intent(tool, args), repetition: 0);
+
+    /// <summary>The same intent under a key that covers all its arguments, and how often the caller has had the same read before.</summary>
+    public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>
+        intent with
         {
-            Key = EffectKey.Of(settings.Tenant, settings.Order.RunId, StepOfKeys, "read:" + intent.Tool.Id, [intent.ArgsHash]),
+            Key = KeyOf("read:" + intent.Tool.Id, repetition == 0 ? [intent.ArgsHash] : [intent.ArgsHash, $"{repetition}"]),
         };
-    }
 
     /// <summary>Whether the journal keeps what models are asked.</summary>
     public bool KeepsPrompts => settings.KeepPrompts;
 
-    /// <summary>The call of a model with this prompt, at its place among equal ones.</summary>
-    /// <param name="promptHash">Of everything that changes the answer.</param>
+    /// <summary>The call of a model.</summary>
+    /// <param name="key">From <see cref="ModelKeys"/>.</param>
     /// <param name="backend">What is called.</param>
-    /// <param name="asked">Which model, as <see cref="StopPlaces.OfModel"/> says it, and the prompt where it is kept.</param>
-    public EffectIntent ModelIntent(string promptHash, string backend, byte[] asked)
-    {
+    /// <param name="asked">The <see cref="ModelAddress"/>, and the prompt where it is kept.</param>
+    public EffectIntent ModelIntent(ModelKey key, string backend, byte[] asked) =>
         // A model call may be repeated without harm, but not without cost; so it has an intent, and no row that keeps others away.
-        var tool = new EffectTool("model", EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(settings.Order);
-        return new EffectIntent
+        new()
         {
-            Tool = tool,
+            Tool = new EffectTool(StopPlaces.Models, EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(settings.Order),
             Args = asked,
-            ArgsHash = promptHash,
-            Key = ModelKey(promptHash, Models.PlaceOf(promptHash)),
+            ArgsHash = key.PromptHash,
+            Key = key.Value,
             IsKept = false,
         };
-    }
 
-    /// <summary>Whether this step has asked a model with this prompt before.</summary>
-    public bool HasAskedModel(string promptHash) => ledger.Find(ModelKey(promptHash, place: 1)) is not null;
-
-    private string ModelKey(string promptHash, int place) =>
-        EffectKey.Of(settings.Tenant, settings.Order.RunId, StepOfKeys, "model@1", [promptHash, $"{place}"]);
+    private string KeyOf(string tool, ReadOnlySpan<string> scope) =>
+        EffectKey.Of(settings.Tenant, settings.Order.RunId, StepOfKeys, tool, scope);
 
     // What is done to undo a step is another effect than the step's own.
     private string StepOfKeys =>

@@ -71,6 +71,12 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// <summary>Under which it is remembered how long calls take: all models are one tool, and a slow one says nothing of a fast one.</summary>
     internal string Line => $"{Id} at {Backend}";
 
+    /// <summary>
+    /// A read whose caller would rather have the failure than wait: it never backs off for longer than an attempt keeps its slot, and it is recorded as
+    /// failed instead.
+    /// </summary>
+    internal bool FailsFast { get; init; }
+
     private const int UsualCalls = 3;
     private const int MostOfAll = 100;
     private readonly string? backend;

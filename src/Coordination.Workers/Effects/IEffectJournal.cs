@@ -12,6 +12,10 @@ internal interface IEffectJournal
     /// <exception cref="OperationCanceledException">The claim is not ours any more; nothing may be done.</exception>
     Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change);
 
+    /// <summary>Lets a read begin, which appends no intent. Only a stop of its tool holds it.</summary>
+    /// <exception cref="StepHeld">Its tool is stopped.</exception>
+    Task AdmitReadAsync(JournalRecord intent) => Task.CompletedTask;
+
     /// <summary>A result that the journal only names; null: it is not kept any more.</summary>
     Task<byte[]?> ReadAsync(BodyReference result);
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>Values that a step saves for its later attempts, by name.</summary>
-internal sealed class KeptValues(StepJournal journal)
+internal sealed class KeptValues(StepJournal journal, Suspension suspension)
 {
     private const string Prefix = "kept:";
     private const int MostName = 100;
@@ -27,6 +27,7 @@ internal sealed class KeptValues(StepJournal journal)
             );
         }
 
+        suspension.ThrowIfRaised();
         await journal.AppendAsync(journal.Decision(Prefix + name, "") with { Result = json });
         values[name] = json;
     }

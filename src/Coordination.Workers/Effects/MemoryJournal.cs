@@ -48,6 +48,8 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
         }
     }
 
+    public Task AdmitReadAsync(JournalRecord intent) => Holding(intent) is { } held ? Task.FromException(held) : Task.CompletedTask;
+
     /// <summary>Nothing is too large for a memory.</summary>
     public Task<byte[]?> ReadAsync(BodyReference result) => Task.FromResult<byte[]?>(null);
 

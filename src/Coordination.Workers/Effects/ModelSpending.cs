@@ -3,7 +3,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
-/// <summary>The models an attempt asks: at which place among equal prompts, and what was spent on answers that were refused.</summary>
+/// <summary>What an attempt has spent on answers that were rejected, and which of its prompts have no usable answer yet.</summary>
 internal sealed class ModelSpending(SessionSettings settings, StepJournal journal, StepFailures failures)
 {
     /// <summary>Share of the run's tokens that may be spent on refused answers.</summary>
@@ -12,24 +12,36 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
     private const string QualityJudged = "quality";
 
     private readonly Lock gate = new();
-    private readonly Dictionary<string, int> prompts = new(StringComparer.Ordinal);
+    private readonly List<(string Subject, EffectFailure Failure)> unanswered = [];
     private long wasted;
 
-    /// <summary>The place of this prompt among equal ones.</summary>
-    public int PlaceOf(string promptHash)
+    public bool HasUnanswered
     {
-        lock (gate)
+        get
         {
-            return prompts[promptHash] = prompts.GetValueOrDefault(promptHash) + 1;
+            lock (gate)
+            {
+                return unanswered.Count > 0;
+            }
         }
     }
 
-    /// <summary>A prompt that got no answer keeps its place: whoever asks again asks the same, and is told the same.</summary>
-    public void Unanswered(string promptHash)
+    /// <summary>A model has failed to answer these messages.</summary>
+    public void Unanswered(string subject, EffectFailure failure)
     {
         lock (gate)
         {
-            prompts[promptHash]--;
+            unanswered.Add((subject, failure));
+        }
+    }
+
+    /// <summary>A fallback has answered the messages that another model failed on, so the step's result lacks nothing.</summary>
+    public void Answered(string subject)
+    {
+        lock (gate)
+        {
+            unanswered.FindAll(one => one.Subject == subject).ForEach(one => failures.Handled(one.Failure));
+            unanswered.RemoveAll(one => one.Subject == subject);
         }
     }
 
@@ -53,8 +65,15 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         );
     }
 
-    public EffectFailure Rejected(string problem) =>
-        failures.Add("model:quality", new EffectFailure("model@1", ReasonCode.QualityRejected, retryable: false, detail: problem));
+    public EffectFailure Rejected(string subject, string problem, string? providerCode = null)
+    {
+        var failure = new EffectFailure("model@1", ReasonCode.QualityRejected, retryable: false, detail: problem)
+        {
+            ProviderCode = providerCode,
+        };
+        Unanswered(subject, failure);
+        return failures.Add($"model:quality:{subject}", failure);
+    }
 
     /// <summary>Ends the spending of a run that pays for refused answers.</summary>
     /// <exception cref="EffectFailure">BUDGET_EXCEEDED.</exception>

@@ -36,6 +36,9 @@ internal sealed record SessionSettings
     /// <summary>Stops the attempt.</summary>
     public CancellationToken Stop { get; init; }
 
+    /// <summary>Why <see cref="Stop"/> has fired.</summary>
+    public Func<StopCause> StopCause { get; init; } = () => Workers.StopCause.None;
+
     /// <summary>Whether the journal keeps what models are asked.</summary>
     public bool KeepPrompts { get; init; }
 

@@ -15,7 +15,7 @@ internal sealed class StepFailures(StepJournal journal)
     /// <summary>How often an effect that has failed for good was asked for in this attempt.</summary>
     private readonly Dictionary<string, int> asked = new(StringComparer.Ordinal);
 
-    /// <summary>Tools that have succeeded for this attempt so far, in its own order: a resumed attempt must say the same of them as the first one did.</summary>
+    /// <summary>Tools that have succeeded in this attempt so far. With parallel calls that depends on timing, so the library tells it to no model.</summary>
     private readonly SortedSet<string> working = new(StringComparer.Ordinal);
 
     /// <summary>What failed and was not said to be missing.</summary>
@@ -47,7 +47,11 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            var failure = new EffectFailure(intent.Tool.Id, code, retryable, retryAfter, detail) { StillWorks = [.. working] };
+            var failure = new EffectFailure(intent.Tool.Id, code, retryable, retryAfter, detail)
+            {
+                StillWorks = [.. working],
+                Key = intent.Key,
+            };
             open[intent.Key] = failure;
             return failure;
         }
@@ -105,7 +109,7 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            Remove(one => failure is null || ReferenceEquals(one, failure));
+            Remove(one => failure is null || IsSame(one, failure));
             if (missing.Count < MostMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
@@ -115,14 +119,27 @@ internal sealed class StepFailures(StepJournal journal)
         journal.AddLater(journal.Decision(MissingSaid, journal.Sealed(what)) with { Code = failure?.Code ?? ReasonCode.Degraded });
     }
 
-    /// <summary>A model was told of a failure it can do something about: what it answers is judged by the agent.</summary>
-    public void Told(EffectFailure failure)
+    /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or another model has answered instead.</summary>
+    public void Handled(EffectFailure failure)
     {
         lock (gate)
         {
-            Remove(one => ReferenceEquals(one, failure));
+            Remove(one => IsSame(one, failure));
         }
     }
+
+    /// <summary>Whether the agent has neither handled the failure nor declared what is missing.</summary>
+    public bool IsOpen(EffectFailure failure)
+    {
+        lock (gate)
+        {
+            return open.Values.Any(one => IsSame(one, failure));
+        }
+    }
+
+    private static bool IsSame(EffectFailure one, EffectFailure other) =>
+        ReferenceEquals(one, other)
+        || (one.Key is not null && one.Key == other.Key && (one.Code == other.Code || one.Code == ReasonCode.DuplicateFailure));
 
     /// <summary>The answer rests on nothing that has failed.</summary>
     public void Excuse()

@@ -22,6 +22,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <inheritdoc cref="IEffectJournal.ReadAsync"/>
     public Task<byte[]?> ReadAsync(BodyReference result) => journal.ReadAsync(result);
 
+    /// <inheritdoc cref="IEffectJournal.AdmitReadAsync"/>
+    public Task AdmitReadAsync(JournalRecord intent) => journal.AdmitReadAsync(intent);
+
     public Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken) =>
         journal.AdmitAsync(intent, cancellationToken);
 

@@ -30,7 +30,8 @@ internal static class StepRest
         return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline) ? null : new Rest(now + wait, why);
     }
 
-    private static EffectFailure? PutOff(Exception error) =>
+    /// <summary>The backoff that an error is or wraps: a failure whose call may be made again after a known time.</summary>
+    public static EffectFailure? PutOff(Exception error) =>
         error switch
         {
             EffectFailure { Retryable: true, RetryAfter: not null } failure => failure,

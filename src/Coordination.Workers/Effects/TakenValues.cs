@@ -2,15 +2,20 @@ using System.Globalization;
 
 namespace Coordination.Workers;
 
-/// <summary>Time, ids and random numbers an agent takes from its context: a later attempt gets the same, in the same order.</summary>
-internal sealed class TakenValues(StepJournal journal, Func<double> random)
+/// <summary>
+/// Time, ids and random numbers an agent takes from its context: a later attempt gets the same, in the same order. Each effect and each tool call has a
+/// sequence of its own, because a replay skips finished effects and runs parallel tool calls in any order.
+/// </summary>
+internal sealed class TakenValues(StepJournal journal, Func<double> random, Suspension suspension)
 {
     private const string Time = "now";
     private const string Id = "id";
     private const string Number = "random";
 
     private readonly Lock gate = new();
-    private readonly Dictionary<string, Queue<string>> earlier = new(StringComparer.Ordinal);
+
+    /// <summary>By kind and sequence. Values without a sequence were recorded by an earlier release, and any caller takes them first.</summary>
+    private readonly Dictionary<(string Kind, string? Sequence), Queue<string>> earlier = [];
 
     public DateTimeOffset Now() =>
         DateTimeOffset.Parse(
@@ -31,9 +36,9 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random)
         {
             foreach (var record in records.Where(r => r is { Kind: JournalKind.Decision, Key: null, Tool: Time or Id or Number }))
             {
-                if (!earlier.TryGetValue(record.Tool!, out var values))
+                if (!earlier.TryGetValue((record.Tool!, record.ArgsHash), out var values))
                 {
-                    earlier.Add(record.Tool!, values = new Queue<string>());
+                    earlier.Add((record.Tool!, record.ArgsHash), values = new Queue<string>());
                 }
 
                 values.Enqueue(record.Detail ?? "");
@@ -43,16 +48,24 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random)
 
     private string Take(string kind, Func<string> make)
     {
+        var sequence = EffectScope.Current?.Key ?? ToolCall.CurrentId ?? "step";
         lock (gate)
         {
-            if (earlier.TryGetValue(kind, out var values) && values.TryDequeue(out var before))
+            if ((Next(kind, null) ?? Next(kind, sequence)) is { } before)
             {
                 return before;
             }
 
             var value = make();
-            journal.AddLater(journal.Decision(kind, value));
+            if (!suspension.BlocksCaller)
+            {
+                journal.AddLater(journal.Decision(kind, value) with { ArgsHash = sequence });
+            }
+
             return value;
         }
     }
+
+    private string? Next(string kind, string? sequence) =>
+        earlier.TryGetValue((kind, sequence), out var values) && values.TryDequeue(out var value) ? value : null;
 }

@@ -15,6 +15,7 @@ internal sealed class ClaimJournal(
     DecisionStore decisions,
     BodyStore bodies,
     KnownStops stops,
+    AnsweringModels models,
     TimeProvider time,
     Func<double> jitter,
     ILogger logger
@@ -123,6 +124,11 @@ internal sealed class ClaimJournal(
             throw new StepHeld(known);
         }
 
+        if (intent is not null && StopPlaces.IsModelCall(intent.Tool) && await HoldingByAnswerNameAsync(intent) is { } byName)
+        {
+            throw new StepHeld(byName);
+        }
+
         if (records.Any(IsHeavy))
         {
             records = await LightAsync(records);
@@ -178,6 +184,35 @@ internal sealed class ClaimJournal(
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    /// <summary>A read commits no intent, so the stops that this process knows decide. The stop command waits until they are fresh.</summary>
+    public async Task AdmitReadAsync(JournalRecord intent)
+    {
+        await CertainlyAsync(() => stops.GetAsync(CancellationToken.None).AsTask());
+        if (stops.Holding("\n" + intent.CallPlaces) is { } stop)
+        {
+            throw new StepHeld(stop);
+        }
+    }
+
+    /// <summary>A stop under the name that the model gives in its answers, which the journal and the metrics show.</summary>
+    private Task<FleetStop?> HoldingByAnswerNameAsync(JournalRecord intent) =>
+        CertainlyAsync(async () =>
+        {
+            foreach (var stop in await stops.GetAsync(CancellationToken.None))
+            {
+                if (
+                    stop.EndedAt is null
+                    && stops.IsInForce(stop.Id)
+                    && await models.CoversAsync(stop.Covers, "\n" + intent.CallPlaces, CancellationToken.None)
+                )
+                {
+                    return stop;
+                }
+            }
+
+            return null;
+        });
 
     private async Task<FleetStop?> HoldingAsync(JournalRecord intent)
     {

@@ -17,6 +17,7 @@ internal sealed class EffectSessions(
     WorkerMetrics metrics,
     WorkerOptions options,
     KnownStops stops,
+    AnsweringModels models,
     TimeProvider time,
     Func<double> jitter,
     ILoggerFactory loggers
@@ -43,6 +44,7 @@ internal sealed class EffectSessions(
                 OutageAllowance = options.OutageAllowance,
                 HasSlot = true,
                 Stop = attempt.Stopped,
+                StopCause = () => attempt.Cause,
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
                 TokenBudget = claim.Envelope.Budget?.Tokens,
                 Answers = (claim.Order as CarryOutOrder)?.Answers ?? CarryOutOrder.NoAnswers,
@@ -53,7 +55,7 @@ internal sealed class EffectSessions(
                 Jitter = jitter,
                 Logger = logger,
             },
-            new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, time, jitter, logger)
+            new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, models, time, jitter, logger)
         )
         {
             // A vote is asked for again after an extension, perhaps when its first claim is cleaned away.

@@ -45,7 +45,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             Calls =
                 effects is null || CurrentStep.Value is not { } caller
                     ? null
-                    : new StepCalls(runs, caller, Calls(agent, order, effects, stop)),
+                    : new StepCalls(runs, caller, Calls(agent, order, effects, stop), effects.Suspension),
             RunId = order.RunId,
             StepId = order.StepId,
             Attempt = order.Attempt,
@@ -55,6 +55,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             Logger = logger,
             Effects = effects,
             Decision = step?.Decision,
+            ValidatesNestedInput = agent.Options.ValidateNestedInput,
             Answers = step?.Answers ?? CarryOutOrder.NoAnswers,
         };
         try
@@ -154,41 +155,40 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         CancellationToken stop
     )
     {
+        StepAnswer answer;
         try
         {
-            var answer = order switch
+            answer = order switch
             {
                 CarryOutOrder step => await CarryOutAsync(agent, step, context, effects, services, stop),
                 UndoOrder undo => await UndoAsync(agent, undo, context, services, stop),
                 VoteOrder vote => await VoteAsync(agent, vote, context, effects, services, stop),
                 _ => throw new ArgumentOutOfRangeException(nameof(order)),
             };
-            if (effects is not null)
-            {
-                await effects.EndAsync();
-            }
-
-            // Whatever the agent made of it: a person is asked, and what failed did not succeed.
-            return effects?.Parked is { } parked ? throw parked
-                : effects?.Held is { } held ? throw held
-                : context.Calls?.Waiting is { } waiting ? throw waiting
-                : effects?.Failures.Concealed is { } failure ? throw failure
-                : answer;
         }
-        catch (Exception) when (effects is not null)
+        catch (Exception)
+        {
+            await EndAsync(context, effects);
+            throw;
+        }
+
+        await EndAsync(context, effects);
+        // A step that has caught a failure and has not said what its result lacks did not succeed.
+        return effects?.Failures.Concealed is { } failure ? throw failure : answer;
+    }
+
+    /// <summary>Waits for the effects in flight. A suspension then replaces whatever the agent returned or threw.</summary>
+    private static async Task EndAsync(StepContext context, EffectSession? effects)
+    {
+        context.Suspension.AgentReturned();
+        if (effects is not null)
         {
             await effects.EndAsync();
-            if (effects.Parked is { } parked)
-            {
-                throw parked;
-            }
+        }
 
-            if (!stop.IsCancellationRequested && (effects.Held ?? context.Calls?.Waiting) is { } waiting)
-            {
-                throw waiting;
-            }
-
-            throw;
+        if (context.Suspension.Signal is { } signal)
+        {
+            throw signal;
         }
     }
 

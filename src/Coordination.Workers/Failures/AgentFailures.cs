@@ -32,7 +32,7 @@ public sealed class TransientFailure(string detail, string? reasonCode = null) :
     public TimeSpan? RetryAfter { get; init; }
 }
 
-/// <summary>Ends an attempt because an answer is needed first; made by <see cref="AgentContext.Ask{T}(string, string, TimeSpan?)"/>. Agents let it pass.</summary>
+/// <summary>Ends an attempt because an answer is needed first; made by <see cref="AgentContext.AskPerson{T}"/>. The attempt is suspended even if the agent catches it.</summary>
 public sealed class InputRequiredException : Exception
 {
     internal InputRequiredException(string questionId, string question, JsonNode? answerSchema, TimeSpan? openFor)
@@ -54,4 +54,10 @@ public sealed class InputRequiredException : Exception
     public TimeSpan? OpenFor { get; }
 
     internal JsonNode? AnswerSchema { get; }
+
+    /// <summary>The agent's own code asked for the wait, not the library on behalf of an effect.</summary>
+    internal bool IsFromAgent { get; init; }
+
+    /// <summary>The question has an answer already, which could not be used.</summary>
+    internal bool RefusesAnswer { get; init; }
 }

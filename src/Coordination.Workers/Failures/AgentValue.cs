@@ -1,46 +1,62 @@
-using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
+/// <summary>How a value is read and how deeply it is validated.</summary>
+internal sealed record ReadRules(JsonSerializerOptions Json, bool ValidatesGraph)
+{
+    public static readonly ReadRules Strict = new(AgentJson.Options, ValidatesGraph: false);
+    public static readonly ReadRules WholeGraph = new(AgentJson.Options, ValidatesGraph: true);
+
+    /// <summary>For another agent's output, to which its team may add members.</summary>
+    public static readonly ReadRules Tolerant = new(
+        new(AgentJson.Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip },
+        ValidatesGraph: false
+    );
+
+    /// <summary>For a model's answer that an earlier release has judged: a replay must come to the same verdict.</summary>
+    public static readonly ReadRules Legacy = new(
+        new(AgentJson.Options) { AllowOutOfOrderMetadataProperties = false },
+        ValidatesGraph: false
+    );
+}
+
 /// <summary>Reads what an agent is given, and writes what it returns, by the rules of <see cref="AgentJson"/>.</summary>
 internal static class AgentValue
 {
-    /// <summary>Reads and validates a value; on failure <paramref name="problem"/> says where and what, without repeating the content.</summary>
-    public static bool TryRead<T>(JsonElement json, string root, out T? value, out PermanentFailure? problem)
+    public static bool TryRead<T>(JsonElement json, string root, out T? value, out PermanentFailure? problem) =>
+        TryRead(json, root, ReadRules.Strict, out value, out problem);
+
+    /// <summary>
+    /// Reads and validates a value; on failure <paramref name="problem"/> says where and what, without repeating the content. Its text goes into repair
+    /// prompts and so into journal keys: rewording it makes a resumed step ask its model again.
+    /// </summary>
+    public static bool TryRead<T>(JsonElement json, string root, ReadRules rules, out T? value, out PermanentFailure? problem)
     {
         value = default;
-        problem = null;
+        IReadOnlyList<string> faults;
         try
         {
-            value = json.Deserialize<T>(AgentJson.Options);
+            value = json.Deserialize<T>(rules.Json);
+            faults =
+                value is null ? [$"{root}: null is not a {typeof(T).Name}."]
+                : rules.ValidatesGraph ? ObjectGraph.Faults(value, root)
+                : [.. ObjectGraph.OwnFaults(value, root)];
         }
         catch (JsonException fault)
         {
             var path = root + (fault.Path is { Length: > 1 } p ? p[1..] : "");
-            problem = new PermanentFailure($"{path}: {JsonFault.Describe(fault, typeof(T))}", ReasonCode.ContractInvalid);
-            return false;
+            faults = [$"{path}: {JsonFault.Describe(fault, typeof(T))}"];
         }
-
-        if (value is null)
+        catch (NotSupportedException fault) when (fault.Message.Contains("discriminator", StringComparison.Ordinal))
         {
-            problem = new PermanentFailure($"{root}: null is not a {typeof(T).Name}.", ReasonCode.ContractInvalid);
-            return false;
+            faults = [$"{root}: an object lacks the member that says which type it is."];
         }
 
-        var results = new List<ValidationResult>();
-        object boxed = value;
-        if (!Validator.TryValidateObject(boxed, new ValidationContext(boxed), results, validateAllProperties: true))
-        {
-            var faults = results.Select(r =>
-                $"{root}.{string.Join(",", r.MemberNames.Select(JsonNamingPolicy.CamelCase.ConvertName))}: {r.ErrorMessage}"
-            );
-            problem = new PermanentFailure(string.Join(" ", faults), ReasonCode.ContractInvalid);
-            return false;
-        }
-
-        return true;
+        problem = faults.Count > 0 ? new PermanentFailure(string.Join(" ", faults), ReasonCode.ContractInvalid) : null;
+        return problem is null;
     }
 
     /// <summary>The step's output; fails when it is larger than <see cref="BodyLimits.Most"/>.</summary>

@@ -41,8 +41,21 @@ public sealed class EffectFailure : Exception
     /// <summary>For a person to read.</summary>
     public string? Detail { get; }
 
-    /// <summary>Tools of this step that have succeeded and can be relied on.</summary>
+    /// <summary>
+    /// The provider's own error code, for example <c>context_length_exceeded</c> or <c>insufficient_quota</c>. For an unusable answer of a model it is
+    /// <c>length</c>, <c>refusal</c> or <c>content_filter</c>. Null where the provider gave none.
+    /// </summary>
+    public string? ProviderCode
+    {
+        get => field ?? ProviderErrors.CodeIn(Detail);
+        init;
+    }
+
+    /// <summary>Tools of this step that had succeeded when this call failed. With parallel calls the list depends on timing.</summary>
     public IReadOnlyList<string> StillWorks { get; init; } = [];
+
+    /// <summary>The key of the effect that failed.</summary>
+    internal string? Key { get; init; }
 
     /// <summary>The answer as a model reads it: <c>{code, retryable, retryAfterMs, detail, stillWorks}</c>.</summary>
     public object ToModel() =>

@@ -71,6 +71,10 @@ internal static class FailureClassifier
             JsonException or ValidationException or ArgumentException or FormatException or UnauthorizedAccessException => Permanent,
             NullReferenceException or InvalidCastException or IndexOutOfRangeException or KeyNotFoundException => Permanent,
             NotSupportedException or NotImplementedException or ArithmeticException => Permanent,
+            _ when ProviderErrors.CodeOf(exception) is { } code && ProviderErrors.IsExhaustedQuota(code) => Permanent with
+            {
+                Detail = $"The provider's quota is exhausted ({code}).",
+            },
             _ when options.RetryUnknown => Transient,
             _ when SdkErrors.StatusOf(exception) is { } status => OfStatus(status),
             { InnerException: { } inner } => Classify(inner, options),

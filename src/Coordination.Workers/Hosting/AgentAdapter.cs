@@ -59,7 +59,8 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         CancellationToken cancellationToken
     )
     {
-        if (!AgentValue.TryRead<TInput>(input, "input", out var typed, out var problem))
+        var rules = context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict;
+        if (!AgentValue.TryRead<TInput>(input, "input", rules, out var typed, out var problem))
         {
             throw new PermanentFailure(problem!.Message, problem.ReasonCode) { IsUnread = true };
         }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using Coordination.Contracts;
 using Microsoft.Extensions.AI;
@@ -5,96 +6,90 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// A function a model may call, as an effect of the step. Retries happen below the model; it sees one answer. A failure it can do something about (another argument, another
-/// tool) is told to it as structure; one that passes by itself ends the conversation, because every further turn would pay for the whole context again.
+/// A function that a model may call, as an effect of the step. Retries happen below the model, which sees one result. The model is told of a failure that
+/// it can do something about, with another argument or another tool. Any other failure is thrown, because every further turn would pay for the whole
+/// context again.
 /// </summary>
-internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session)
+internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, ToolTurns turns)
     : DelegatingAIFunction(inner)
 {
+    /// <summary>The tool declares no scope of its own: calls with different arguments are different effects.</summary>
+    public bool IsKeyedByArguments { get; init; }
+
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
     {
-        var args = JsonSerializer.SerializeToElement(
-            arguments.ToDictionary(argument => argument.Key, argument => Bound(argument.Key, argument.Value), StringComparer.Ordinal),
-            JsonSerializerOptions
-        );
+        var call = FunctionInvokingChatClient.CurrentContext;
+        session.Suspension.ThrowIfRaised();
+        if (call is not null && turns.BackoffIn(call) is { } earlier && session.Failures.IsOpen(earlier))
+        {
+            ExceptionDispatchInfo.Throw(earlier);
+        }
+
         try
         {
-            return await session.PerformAsync(
-                tool.Class == EffectClass.Pure ? session.ReadIntent(tool, args) : session.Intent(tool, args, decision),
-                async (_, token) => JsonSerializer.SerializeToElement(await base.InvokeCoreAsync(arguments, token), JsonSerializerOptions),
-                probe: null,
-                notes: null
-            );
+            var first = FirstIntent(arguments);
+            var intent = Repeated(first, call);
+            if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
+            {
+                return new ToolFailure(ReasonCode.ContractInvalid, problem);
+            }
+
+            var result = await PerformAsync(intent, arguments);
+            if (call is not null && tool.Class == EffectClass.Pure)
+            {
+                turns.Read(first.Key, call);
+            }
+
+            return result;
         }
         catch (ArgumentException wrong)
         {
-            return new
+            return new ToolFailure(ReasonCode.ContractInvalid, Text.Bounded(wrong.Message, 500));
+        }
+        catch (EffectFailure failure) when (IsForTheModel(failure))
+        {
+            session.Failures.Handled(failure);
+            return new ToolFailure(failure);
+        }
+        catch (EffectFailure failure) when (call is not null && StepRest.PutOff(failure) is not null)
+        {
+            turns.BackedOff(failure, call);
+            throw;
+        }
+    }
+
+    private EffectIntent FirstIntent(AIFunctionArguments arguments)
+    {
+        var isRead = tool.Class == EffectClass.Pure;
+        var intent = session.Intent(tool, ToolArguments.Of(InnerFunction, arguments), isRead ? null : decision);
+        return isRead || IsKeyedByArguments ? session.KeyedByArguments(intent, repetition: 0) : intent;
+    }
+
+    /// <summary>An earlier release answered a repeated read with its first result, and the prompts of a step that it began contain that.</summary>
+    private EffectIntent Repeated(EffectIntent first, FunctionInvocationContext? call) =>
+        call is not null && turns.Repetitions(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
+            ? session.KeyedByArguments(first, repetition)
+            : first;
+
+    private async Task<object?> PerformAsync(EffectIntent intent, AIFunctionArguments arguments)
+    {
+        string? detail = null;
+        var json = await session.PerformAsync(
+            intent,
+            async (_, token) =>
             {
-                code = ReasonCode.ContractInvalid,
-                retryable = false,
-                detail = Text.Bounded(wrong.Message, 500),
-            };
-        }
-        catch (EffectFailure failure) when (IsForTheModel(failure.Code))
-        {
-            session.Failures.Told(failure);
-            return failure.ToModel();
-        }
+                (var written, detail) = ToolResult.Write(await base.InvokeCoreAsync(arguments, token));
+                return written;
+            },
+            probe: null,
+            new CallNotes<JsonElement>((_, record) => record with { Detail = detail })
+        );
+        return ToolResult.Read(json, session.Find(intent.Key)?.Detail);
     }
 
-    /// <summary>The value as the function gets it: <c>"100"</c> and <c>100</c> for a whole number are one argument, not two.</summary>
-    private object? Bound(string name, object? value)
-    {
-        var type = InnerFunction.UnderlyingMethod?.GetParameters().FirstOrDefault(parameter => parameter.Name == name)?.ParameterType;
-        if (type is null || value is not JsonElement json)
-        {
-            return value;
-        }
-
-        return
-            Read(json, type, out var read)
-            || (
-                json.ValueKind == JsonValueKind.String
-                && type != typeof(string)
-                && TryParse(json.GetString()!, out var inner)
-                && Read(inner, type, out read)
-            )
-            ? JsonSerializer.SerializeToElement(read, type, JsonSerializerOptions)
-            : value;
-    }
-
-    private bool Read(JsonElement json, Type type, out object? value)
-    {
-        try
-        {
-            value = json.Deserialize(type, JsonSerializerOptions);
-            return true;
-        }
-        catch (Exception error) when (error is JsonException or NotSupportedException)
-        {
-            // The function will say what is wrong with it.
-            value = null;
-            return false;
-        }
-    }
-
-    private static bool TryParse(string text, out JsonElement json)
-    {
-        try
-        {
-            json = JsonSerializer.Deserialize<JsonElement>(text);
-            return true;
-        }
-        catch (JsonException)
-        {
-            json = default;
-            return false;
-        }
-    }
-
-    /// <summary>Something it can change; everything else passes by itself or never.</summary>
-    private static bool IsForTheModel(string code) =>
-        code
+    private bool IsForTheModel(EffectFailure failure) =>
+        (tool.FailsFast && !failure.Retryable)
+        || failure.Code
             is ReasonCode.NonRetryable
                 or ReasonCode.ContractInvalid
                 or ReasonCode.IdempotencyConflict

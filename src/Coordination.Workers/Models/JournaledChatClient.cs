@@ -1,19 +1,19 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Coordination.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
 /// <summary>
-/// A model whose answers are outcomes: asked once, read from the journal by every later attempt. A prompt is known by its hash and, where one step asks the same
-/// thing several times, by the place in the order. Sits inside function invocation, so that each turn is a record of its own.
+/// A model whose answers are journaled: it is asked once, and every later attempt reads the answer. A call is identified by its prompt and its model
+/// (<see cref="ModelKeys"/>). The client sits below function invocation, so that each turn is a record of its own.
 /// </summary>
 internal sealed class JournaledChatClient(IChatClient inner, EffectSession session, ModelPrice? price) : DelegatingChatClient(inner)
 {
-    private static readonly JsonSerializerOptions Json = AIJsonUtilities.DefaultOptions;
+    /// <summary>Whether disposing this client disposes the provider's client.</summary>
+    public bool OwnsInner { get; init; } = true;
 
     public override async Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
@@ -22,30 +22,13 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
-        var asked = Basic(prompt, options);
-        var hash = HashOf(asked, options);
-        var names = StopPlaces.OfModel(options?.ModelId ?? Known?.DefaultModelId, Known?.ProviderName);
-        session.Models.ThrowIfWasteful();
-        try
+        var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken);
+        if (session.Models.HasUnanswered)
         {
-            var answer = await session.PerformAsync(
-                session.ModelIntent(hash, Backend, session.KeepsPrompts ? WithPrompt(names, asked) : names),
-                async (_, token) =>
-                {
-                    using var either = CancellationTokenSource.CreateLinkedTokenSource(token, cancellationToken);
-                    var response = await base.GetResponseAsync(prompt, options, either.Token);
-                    return JsonSerializer.SerializeToElement(response, Json);
-                },
-                probe: null,
-                new CallNotes<JsonElement>(Note)
-            );
-            return answer.Deserialize<ChatResponse>(Json)!;
+            session.Models.Answered(PromptHash.OfMessages(prompt));
         }
-        catch
-        {
-            session.Models.Unanswered(hash);
-            throw;
-        }
+
+        return response;
     }
 
     public override async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
@@ -62,96 +45,114 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         }
     }
 
-    private ChatClientMetadata? Known => InnerClient.GetService<ChatClientMetadata>();
-
-    private string Backend => Known is { } known ? $"model:{known.ProviderName ?? known.DefaultModelId ?? "unknown"}" : "model";
-
-    /// <summary>The names come first: where the prompt is too long they are what a stop finds the call by.</summary>
-    private static byte[] WithPrompt(byte[] names, JsonObject prompt)
+    /// <summary>The answer, and whether an earlier release recorded it.</summary>
+    /// <param name="prompt">The messages.</param>
+    /// <param name="options">The model's options.</param>
+    /// <param name="legacyFormat">Makes the response format that an earlier release sent instead of the one in the options.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
+        IList<ChatMessage> prompt,
+        ChatOptions? options,
+        Func<ChatResponseFormat>? legacyFormat,
+        CancellationToken cancellationToken
+    )
     {
-        var whole = names.Length > 0 ? JsonNode.Parse(names)!.AsObject() : [];
-        whole["prompt"] = prompt;
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(whole);
-        return bytes.Length <= EffectCalls.MostArgs ? bytes : names;
+        session.Suspension.ThrowIfRaised();
+        RethrowSwallowedBackoff(prompt);
+        session.Models.ThrowIfWasteful();
+        var known = InnerClient.GetService<ChatClientMetadata>();
+        var to = ModelAddress.Of(options?.ModelId ?? known?.DefaultModelId, known?.ProviderName, known?.ProviderUri);
+        var basic = PromptHash.Basic(prompt, options);
+        var hash = PromptHash.Of(basic, options);
+        var recorded = session.ModelKeys.TakeRecorded(hash, to);
+        var legacy = recorded is null ? TakeLegacy(prompt, options, legacyFormat, to) : null;
+        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
+        var intent = session.ModelIntent(key, to.Backend, ArgumentsOf(to, basic)) with { Cancellation = cancellationToken };
+        try
+        {
+            ChatResponse? fresh = null;
+            var answer = await session.PerformAsync(
+                intent,
+                async (_, token) => RecordedAnswer.Write(fresh = await base.GetResponseAsync(prompt, options, token)),
+                probe: null,
+                new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!))
+            );
+            return (RecordedAnswer.Read(answer, fresh), legacy is not null);
+        }
+        catch (Exception error)
+        {
+            session.ModelKeys.Release(key, to);
+            if (error is EffectFailure failure)
+            {
+                session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
+            }
+
+            throw;
+        }
     }
 
-    private JournalRecord Note(JsonElement answer, JournalRecord record)
+    protected override void Dispose(bool disposing) => base.Dispose(disposing && OwnsInner);
+
+    /// <summary>
+    /// By default function invocation catches a tool's exception and tells the model "Function failed". A backoff is no failure, and the agent's own code
+    /// has not seen it: it ends the conversation here, where the agent may catch it or let it suspend the step.
+    /// </summary>
+    private void RethrowSwallowedBackoff(IList<ChatMessage> prompt)
     {
-        var response = answer.Deserialize<ChatResponse>(Json)!;
+        var results = prompt.Reverse().TakeWhile(message => message.Role == ChatRole.Tool).SelectMany(message => message.Contents);
+        foreach (var result in results.OfType<FunctionResultContent>())
+        {
+            if (result.Exception is { } error && StepRest.PutOff(error) is { } backoff && session.Failures.IsOpen(backoff))
+            {
+                ExceptionDispatchInfo.Throw(backoff);
+            }
+        }
+    }
+
+    private ModelKey? TakeLegacy(IList<ChatMessage> prompt, ChatOptions? options, Func<ChatResponseFormat>? format, ModelAddress to)
+    {
+        if (!session.ModelKeys.HasLegacyCalls)
+        {
+            return null;
+        }
+
+        if (format is not null)
+        {
+            options = options!.Clone();
+            options.ResponseFormat = format();
+        }
+
+        return LegacyPrompts.Find(
+            prompt,
+            options,
+            session.ToolsBySuccess,
+            hash => session.ModelKeys.TakeRecorded(hash, to, legacyOnly: true)
+        );
+    }
+
+    /// <summary>The address comes first, and stays where the prompt is too long: stops find the call by it.</summary>
+    private byte[] ArgumentsOf(ModelAddress to, JsonObject prompt)
+    {
+        var args = to.ToJson();
+        var address = JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);
+        if (!session.KeepsPrompts)
+        {
+            return address;
+        }
+
+        args["prompt"] = prompt;
+        return JsonSerializer.SerializeToUtf8Bytes(args) is { Length: <= EffectCalls.MostArgs } whole ? whole : address;
+    }
+
+    private JournalRecord WithUsage(JournalRecord record, ChatResponse response)
+    {
         var (input, output) = (response.Usage?.InputTokenCount ?? 0, response.Usage?.OutputTokenCount ?? 0);
         return record with
         {
             Model = Text.Bounded(response.ModelId ?? "", 100),
             InputTokens = input,
             OutputTokens = output,
-            CostMicroUsd = price?.Of(input, output),
-        };
-    }
-
-    /// <summary>
-    /// Everything of a prompt that changes its answer. An answer that was journaled when limits and schemas did not count yet is found all the same: a step goes on
-    /// after an upgrade as it began.
-    /// </summary>
-    private string HashOf(JsonObject basic, ChatOptions? options)
-    {
-        var first = Hash(basic);
-        if (options is null || Further(options) is not { Count: > 0 } further || session.HasAskedModel(first))
-        {
-            return first;
-        }
-
-        basic["further"] = further;
-        return Hash(basic);
-    }
-
-    private static string Hash(JsonObject whole) =>
-        Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(JsonSerializer.SerializeToElement(whole))));
-
-    /// <summary>What the first form leaves out: limits, how tools are chosen, and what they take.</summary>
-    private static JsonObject Further(ChatOptions options)
-    {
-        var plain = options.Clone();
-        (plain.ModelId, plain.Instructions, plain.Temperature, plain.Seed, plain.ResponseFormat) = (null, null, null, null, null);
-        // Of the provider's own state, and of types nobody here knows.
-        (plain.ConversationId, plain.AdditionalProperties) = (null, null);
-        var further = JsonSerializer.SerializeToNode(plain, Json)!.AsObject();
-        if (options.Tools?.OfType<AIFunctionDeclaration>().ToList() is { Count: > 0 } functions)
-        {
-            further["tools"] = new JsonArray([
-                .. functions.Select(tool =>
-                    (JsonNode)
-                        new JsonObject
-                        {
-                            ["name"] = tool.Name,
-                            ["description"] = tool.Description,
-                            ["takes"] = JsonNode.Parse(tool.JsonSchema.GetRawText()),
-                        }
-                ),
-            ]);
-        }
-
-        return further;
-    }
-
-    private static JsonObject Basic(IList<ChatMessage> prompt, ChatOptions? options)
-    {
-        var messages = JsonSerializer.SerializeToNode(prompt, Json)!.AsArray();
-        foreach (var message in messages.OfType<JsonObject>())
-        {
-            // Given anew by clients, without a meaning for the model.
-            message.Remove("createdAt");
-            message.Remove("messageId");
-        }
-
-        return new JsonObject
-        {
-            ["messages"] = messages,
-            ["model"] = options?.ModelId,
-            ["instructions"] = options?.Instructions,
-            ["temperature"] = options?.Temperature,
-            ["seed"] = options?.Seed,
-            ["format"] = options?.ResponseFormat is { } format ? JsonSerializer.SerializeToNode(format, Json) : null,
-            ["tools"] = options?.Tools is { } tools ? new JsonArray([.. tools.Select(tool => (JsonNode?)tool.Name)]) : null,
+            CostMicroUsd = price?.Of(input, response.Usage?.CachedInputTokenCount ?? 0, output),
         };
     }
 }

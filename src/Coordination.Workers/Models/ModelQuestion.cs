@@ -4,11 +4,13 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// A question to a model whose answer must be of a type. That the call came back says nothing about the answer: it gets a verdict of its own, by schema and by the agent's check.
-/// One repair prompt at most; an answer that is refused twice is QUALITY_REJECTED and never asked for again unchanged.
+/// Asks a model for a value of a type. That the call came back says nothing about the answer: the schema, the data annotations and the agent's check judge
+/// it. A rejected answer gets one repair prompt. A truncated, filtered or refused one gets none, because the same request would end the same way.
 /// </summary>
 internal static class ModelQuestion
 {
+    private const string NotJson = "It is not JSON.";
+
     public static async Task<T> AskAsync<T>(
         EffectSession session,
         IChatClient client,
@@ -18,26 +20,38 @@ internal static class ModelQuestion
         CancellationToken cancellationToken
     )
     {
-        var schema = JsonSerializer.SerializeToElement(AgentJson.SchemaOf<T>());
         options = options?.Clone() ?? new ChatOptions();
-        options.ResponseFormat = ChatResponseFormat.ForJsonSchema(schema, typeof(T).Name);
+        options.ResponseFormat = StructuredOutput<T>.Format;
         var prompt = new List<ChatMessage>(messages);
         for (var repaired = false; ; repaired = true)
         {
-            var response = await client.GetResponseAsync(prompt, options, cancellationToken);
-            if (Read(response.Text, check, out var value) is not { } problem)
+            var (response, isLegacy) = client is JournaledChatClient journaled
+                ? await journaled.CallAsync(prompt, options, LegacyPrompts.FormatOf<T>, cancellationToken)
+                : (await client.GetResponseAsync(prompt, options, cancellationToken), false);
+            // An earlier release may have acted on its verdict, so its answers are judged by its rules.
+            var (json, rules) = isLegacy
+                ? (Parse(response.Text), ReadRules.Legacy)
+                : (StructuredOutput<T>.ValueIn(response), ReadRules.WholeGraph);
+            var problem = Read(json, rules, check, out var value);
+            var cause = problem is null || isLegacy ? null : CauseOf(response);
+            session.Models.Judged(response.Usage, cause?.Detail ?? problem);
+            if (problem is null)
             {
-                session.Models.Judged(response.Usage, problem: null);
+                if (session.Models.HasUnanswered)
+                {
+                    session.Models.Answered(PromptHash.OfMessages(messages));
+                }
+
                 return value!;
             }
 
-            session.Models.Judged(response.Usage, problem);
-            if (repaired)
+            if (repaired || cause is not null)
             {
-                throw session.Models.Rejected(problem);
+                throw session.Models.Rejected(PromptHash.OfMessages(messages), cause?.Detail ?? problem, cause?.Code);
             }
 
             prompt.AddRange(response.Messages);
+            // Part of journal keys: rewording it makes a resumed step ask its model again.
             prompt.Add(
                 new ChatMessage(
                     ChatRole.User,
@@ -47,21 +61,44 @@ internal static class ModelQuestion
         }
     }
 
-    private static string? Read<T>(string text, Func<T, string?>? check, out T? value)
+    private static string? Read<T>(JsonElement? json, ReadRules rules, Func<T, string?>? check, out T? value)
     {
         value = default;
-        JsonElement json;
+        return json is null ? NotJson
+            : !AgentValue.TryRead(json.Value, "answer", rules, out value, out var problem) ? problem!.Message
+            : check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500)
+            : null;
+    }
+
+    private static JsonElement? Parse(string text)
+    {
         try
         {
-            json = JsonSerializer.Deserialize<JsonElement>(text);
+            return JsonSerializer.Deserialize<JsonElement>(text);
         }
         catch (JsonException)
         {
-            return "It is not JSON.";
+            return null;
         }
+    }
 
-        return !AgentValue.TryRead(json, "answer", out value, out var problem) ? problem!.Message
-            : check?.Invoke(value!) is { } refused ? Text.Bounded(refused, 500)
+    /// <summary>Why the provider gave no whole answer; null if it believes that it did.</summary>
+    private static (string Code, string Detail)? CauseOf(ChatResponse response)
+    {
+        var error = response.Messages.SelectMany(message => message.Contents).OfType<ErrorContent>().FirstOrDefault();
+        return response.FinishReason == ChatFinishReason.Length
+                ? (
+                    "length",
+                    "The answer was truncated at the output token limit (finish reason length). Raise ChatOptions.MaxOutputTokens or ask for less."
+                )
+            : error?.ErrorCode == "Refusal" ? ("refusal", "The model refused to answer (refusal).")
+            : response.FinishReason == ChatFinishReason.ContentFilter
+                ? (
+                    "content_filter",
+                    "The model refused to answer, or the provider's content filter stopped it (finish reason content_filter)."
+                )
+            : ProviderErrors.IsCode(error?.ErrorCode)
+                ? (error!.ErrorCode!, $"The provider reported an error instead of an answer ({error.ErrorCode}).")
             : null;
     }
 }

@@ -116,6 +116,7 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<DecisionStore>();
         services.AddSingleton<IRetryBudgets, RetryBudgets>();
         services.AddSingleton<CallTimes>();
+        services.AddSingleton<AnsweringModels>();
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<EffectSessions>(provider, (Func<double>)Random.Shared.NextDouble)
         );

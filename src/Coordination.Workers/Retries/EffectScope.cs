@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 
 namespace Coordination.Workers;
 
@@ -11,6 +12,8 @@ internal sealed class EffectScope
     private readonly List<string> written = [];
     private TimeSpan? retryAfter;
     private HttpStatusCode? status;
+    private Exception? suspendedBy;
+    private volatile bool hasWritten;
 
     public static EffectScope? Current
     {
@@ -28,6 +31,32 @@ internal sealed class EffectScope
 
     /// <summary>The call within which this one is made.</summary>
     public EffectScope? Outer { get; init; }
+
+    /// <summary>The keys of this call and of all calls that enclose it, innermost first.</summary>
+    public IEnumerable<string> Keys => Outer is null ? [Key] : Outer.Keys.Prepend(Key);
+
+    /// <summary>Whether the call may be made again without knowing how it ended.</summary>
+    public bool IsRepeatable { get; init; } = true;
+
+    /// <summary>The first suspension signal that was thrown inside the call, whatever the call made of it.</summary>
+    public Exception? SuspendedBy => Volatile.Read(ref suspendedBy);
+
+    /// <summary>
+    /// Whether the caller is inside a call that cannot be repeated. A suspension in a parallel branch lets such a call finish, because interrupting it
+    /// would leave it in doubt.
+    /// </summary>
+    public bool MustFinish => SuspendedBy is null && (!IsRepeatable || Outer is { MustFinish: true });
+
+    /// <summary>Whether the call itself has sent an HTTP request that may have changed something.</summary>
+    public bool HasWritten => hasWritten;
+
+    public void Sent(HttpMethod? method) => hasWritten |= method is not null && method != HttpMethod.Get && method != HttpMethod.Head;
+
+    public void Suspend(Exception signal)
+    {
+        Interlocked.CompareExchange(ref suspendedBy, signal, null);
+        Outer?.Suspend(signal);
+    }
 
     /// <summary>What the target asked for, the longest of its wishes.</summary>
     public TimeSpan? RetryAfter
@@ -99,4 +128,8 @@ internal sealed class EffectScope
 }
 
 /// <summary>How a request of this call failed.</summary>
-internal sealed record FailedRequest(HttpStatusCode Status, TimeSpan? RetryAfter, Exception? Error);
+internal sealed record FailedRequest(HttpStatusCode Status, TimeSpan? RetryAfter, Exception? Error)
+{
+    /// <summary>The response's body, which has the provider's error code; null if it was large or could not be read.</summary>
+    public (byte[] Bytes, MediaTypeHeaderValue? Type)? Body { get; init; }
+}

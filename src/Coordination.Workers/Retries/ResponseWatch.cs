@@ -30,12 +30,14 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     public void OnNext(KeyValuePair<string, object?> value)
     {
         response ??= value.Value?.GetType().GetProperty("Response");
-        switch (response?.GetValue(value.Value))
+        var answer = response?.GetValue(value.Value) as HttpResponseMessage;
+        EffectScope.Current?.Sent(answer?.RequestMessage?.Method);
+        switch (answer)
         {
-            case HttpResponseMessage { IsSuccessStatusCode: true }:
+            case { IsSuccessStatusCode: true }:
                 TargetWishes.Forget();
                 break;
-            case HttpResponseMessage refused:
+            case { } refused:
                 TargetWishes.Heard(refused.Headers);
                 break;
         }

@@ -50,6 +50,12 @@ public sealed class AgentOptions
     /// </summary>
     public bool KeepPrompts { get; set; }
 
+    /// <summary>
+    /// Checks the data annotations of every object inside a step's input, and refuses null in collections that do not declare it. Off: only the
+    /// annotations of the input's own members are checked.
+    /// </summary>
+    public bool ValidateNestedInput { get; set; }
+
     /// <summary>Signs the votes of an <see cref="IVoter"/>, where a ballot's tier asks for signatures. Null: unsigned.</summary>
     public VotingKey? VotingKey { get; set; }
 

@@ -10,6 +10,9 @@ namespace Coordination.Workers;
 /// <summary>A context for tests of agents: no database, no broker. Collects progress and takes prepared answers.</summary>
 public sealed class TestAgentContext : AgentContext
 {
+    /// <summary>Lets the agent start all its child runs, also on a busy machine, before one that has not ended suspends the attempt.</summary>
+    private static readonly TimeSpan WaitInPlace = TimeSpan.FromMilliseconds(300);
+
     private readonly List<(int? Percent, string? Note)> progress = [];
     private readonly Dictionary<string, RunPlan> called = new(StringComparer.Ordinal);
     private readonly List<string> held = [];
@@ -22,7 +25,7 @@ public sealed class TestAgentContext : AgentContext
         : this(new MemoryJournal(TimeProvider.System)) { }
 
     [SetsRequiredMembers]
-    private TestAgentContext(MemoryJournal journal)
+    internal TestAgentContext(MemoryJournal journal)
     {
         RunId = new Guid("11111111-1111-1111-1111-111111111111");
         StepId = "step";
@@ -38,7 +41,24 @@ public sealed class TestAgentContext : AgentContext
     /// <summary>
     /// A context for the next attempt of the same step, which finds the effects, reads and model answers of this one: for tests that an agent repeats nothing.
     /// </summary>
-    public async Task<TestAgentContext> NextAttemptAsync()
+    public Task<TestAgentContext> NextAttemptAsync() => NextAttemptAsync(Answers);
+
+    /// <summary>A context for the next attempt, in which a person has answered one more question.</summary>
+    public Task<TestAgentContext> NextAttemptAsync(string questionId, object answer) =>
+        NextAttemptAsync(
+            new Dictionary<string, JsonElement>(Answers, StringComparer.Ordinal)
+            {
+                [questionId] = JsonSerializer.SerializeToElement(answer, AgentJson.Options),
+            }
+        );
+
+    /// <summary>Whether a question, a child run or a stop has suspended the attempt. A worker then ignores whatever the agent returns or throws.</summary>
+    public bool IsSuspended => Suspension.Signal is not null;
+
+    /// <summary>The question that has suspended the attempt, also where the agent has caught it; null if there is none.</summary>
+    public InputRequiredException? Question => Suspension.Signal as InputRequiredException;
+
+    private async Task<TestAgentContext> NextAttemptAsync(IReadOnlyDictionary<string, JsonElement> answers)
     {
         await Session.FlushAsync();
         var next = new TestAgentContext(journal)
@@ -50,7 +70,7 @@ public sealed class TestAgentContext : AgentContext
             Tenant = Tenant,
             Deadline = Deadline,
             Logger = Logger,
-            Answers = Answers,
+            Answers = answers,
             Decision = Decision,
             MayCall = MayCall,
         };
@@ -97,28 +117,39 @@ public sealed class TestAgentContext : AgentContext
 
     private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
     {
-        if (called.TryGetValue(name, out var before) && PlanHash.Of(before) != PlanHash.Of(plan))
+        Suspension.ThrowIfRaised();
+        lock (called)
         {
-            throw new PermanentFailure($"This step has called '{name}' before, with another plan.", ReasonCode.IdempotencyConflict);
-        }
-
-        if (before is null && called.Count >= MayCall)
-        {
-            if (MoreRuns.Said(Answers) is not { } allowed)
+            if (called.TryGetValue(name, out var before) && PlanHash.Of(before) != PlanHash.Of(plan))
             {
-                return Task.FromException<RunInfo>(MoreRuns.Question($"there are {called.Count} runs, where {MayCall} are allowed"));
+                throw new PermanentFailure($"This step has called '{name}' before, with another plan.", ReasonCode.IdempotencyConflict);
             }
 
-            if (!allowed)
+            if (before is null && called.Count >= MayCall && MoreRuns.Said(Answers) is var allowed and not true)
             {
-                return Task.FromException<RunInfo>(new RunFailure(name, Refused));
+                return Task.FromException<RunInfo>(
+                    allowed is null
+                        ? Suspension.Raise(MoreRuns.Question($"there are {called.Count} runs, where {MayCall} are allowed"))
+                        : new RunFailure(name, Refused)
+                );
             }
+
+            called[name] = plan;
         }
 
-        called[name] = plan;
-        return !Runs.TryGetValue(name, out var end) ? Task.FromException<RunInfo>(new RunsAwaited([name]))
-            : end.Status == "completed" ? Task.FromResult(end)
-            : Task.FromException<RunInfo>(new RunFailure(name, end));
+        return EndAsync(name, cancellationToken);
+    }
+
+    private async Task<RunInfo> EndAsync(string name, CancellationToken cancellationToken)
+    {
+        if (!Runs.TryGetValue(name, out var end))
+        {
+            await Suspension.IdleAsync(WaitInPlace, cancellationToken);
+            throw Suspension.Raise(new RunsAwaited([name]));
+        }
+
+        Suspension.Activity.ChildRunEnded();
+        return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
     private static RunInfo Refused =>
@@ -131,7 +162,7 @@ public sealed class TestAgentContext : AgentContext
 
     /// <summary>
     /// Stops that are in force: an effect or a model call that one of them covers is not made, and the agent's task fails as it does in a worker that gives the step back. They are
-    /// over for <see cref="NextAttemptAsync"/>.
+    /// over for <see cref="NextAttemptAsync()"/>.
     /// </summary>
     public ICollection<StopTarget> Stops { get; } = [];
 
@@ -140,10 +171,10 @@ public sealed class TestAgentContext : AgentContext
 
     private StepHeld? Holding(JournalRecord intent)
     {
-        var places = StopPlaces.Of(Tenant, [AgentType], RunId, RunId) + intent.CallPlaces;
-        var place = Stops
-            .Select(stop => stop.Place ?? StopPlaces.Run(stop.RunId))
-            .FirstOrDefault(one => places.Contains(StopPlaces.Line(one), StringComparison.Ordinal));
+        // Only a stop of its tool holds a read.
+        var isRead = intent.Class == Words.Of(EffectClass.Pure) && !StopPlaces.IsModelCall(intent.Tool);
+        var places = (isRead ? "\n" : StopPlaces.Of(Tenant, [AgentType], RunId, RunId)) + intent.CallPlaces;
+        var place = Stops.Select(PlaceOf).FirstOrDefault(one => places.Contains(StopPlaces.Line(one), StringComparison.Ordinal));
         if (place is null)
         {
             return null;
@@ -172,12 +203,12 @@ public sealed class TestAgentContext : AgentContext
         return Task.CompletedTask;
     }
 
-    internal override EffectSession Session => session.Value;
+    private protected override EffectSession SessionIfAny => session.Value;
 
     private EffectSession Open(MemoryJournal records)
     {
         records.Holding = Holding;
-        return new EffectSession(
+        var opened = new EffectSession(
             new SessionSettings
             {
                 Order = new CarryOutOrder
@@ -205,5 +236,19 @@ public sealed class TestAgentContext : AgentContext
             },
             records
         );
+        opened.Suspension.HasLapsed = HasLapsed;
+        return opened;
     }
+
+    /// <summary>A test may remove the cause of a suspension and run the agent again with the same context.</summary>
+    private bool HasLapsed(Exception signal) =>
+        signal switch
+        {
+            InputRequiredException question => !question.RefusesAnswer && Answers.ContainsKey(question.QuestionId),
+            RunsAwaited runs => runs.Names.Any(Runs.ContainsKey),
+            StepHeld held => !Stops.Any(stop => PlaceOf(stop) == held.Covers),
+            _ => false,
+        };
+
+    private static string PlaceOf(StopTarget stop) => stop.Place ?? StopPlaces.Run(stop.RunId);
 }

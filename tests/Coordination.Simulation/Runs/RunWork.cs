@@ -70,6 +70,7 @@ internal sealed class RunWork
         services.AddSingleton<EffectStore>();
         services.AddSingleton<IRetryBudgets, RetryBudgets>();
         services.AddSingleton<CallTimes>();
+        services.AddSingleton<AnsweringModels>();
         services.AddSingleton<DecisionStore>();
         services.AddSingleton<EffectSessions>();
         services.AddSingleton<AttemptRunner>();

@@ -56,7 +56,9 @@ public sealed class AgentJsonTests
         var question = Should.Throw<InputRequiredException>(() => context.Ask<bool>("approve", "Refund 500?"));
         question.AnswerSchema!["type"]!.ToString().ShouldBe("boolean");
         TestAgentContext.WithAnswer("approve", true).Ask<bool>("approve", "Refund 500?").ShouldBeTrue();
-        Should.Throw<PermanentFailure>(() => TestAgentContext.WithAnswer("approve", "yes").Ask<bool>("approve", "Refund 500?"));
+        Should
+            .Throw<InputRequiredException>(() => TestAgentContext.WithAnswer("approve", "yes").Ask<bool>("approve", "Refund 500?"))
+            .Question.ShouldStartWith("The last answer was refused");
     }
 
     private sealed record Order

@@ -280,9 +280,12 @@ public sealed class The_hard_cases_of_effects
             new EffectTool("mail")
         );
         using var client = context.Model(model).AsBuilder().UseFunctionInvocation().Build();
-        // Function invocation turns it into words for the model; the step asks all the same.
-        await client.GetResponseAsync([new(ChatRole.User, "go")], new ChatOptions { Tools = [tool] }, Token);
-        context.Session.Parked.ShouldNotBeNull().QuestionId.ShouldStartWith("effect:");
+        // Function invocation catches the question, and the model is not asked again.
+        await Should.ThrowAsync<InputRequiredException>(
+            client.GetResponseAsync([new(ChatRole.User, "go")], new ChatOptions { Tools = [tool] }, Token)
+        );
+        model.Prompts.Count.ShouldBe(1);
+        context.Question.ShouldNotBeNull().QuestionId.ShouldStartWith("effect:");
     }
 
     [Fact]

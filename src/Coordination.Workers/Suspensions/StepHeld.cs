@@ -6,6 +6,8 @@ internal sealed class StepHeld(FleetStop stop) : Exception($"The step is held by
     /// <summary>Should it not be woken, it looks for itself.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(30);
 
+    public string Covers => stop.Covers;
+
     public Rest From(DateTimeOffset now) =>
         new(stop.EndsAt is { } ends && ends < now + Longest ? ends : now + Longest, $"the end of {stop.InWords}")
         {

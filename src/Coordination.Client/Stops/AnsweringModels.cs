@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Resolves a stop under the name that a model gives in its answers (<c>gpt-4.1-2025-04-14</c>) to the names that agents request (<c>gpt-4.1</c>, or a
+/// deployment's name). The journal shows the former, and a call knows only the latter before it is made.
+/// </summary>
+internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProvider time)
+{
+    private const int MaxAnswers = 200;
+    private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
+    private readonly ConcurrentDictionary<string, (long ReadAt, IReadOnlyList<string> Places)> cache = new(StringComparer.Ordinal);
+
+    /// <summary>Whether a stop of this place covers a call, given the call's places, because the call's model answers under the stop's name.</summary>
+    public async Task<bool> CoversAsync(string stopped, string places, CancellationToken cancellationToken)
+    {
+        if (StopPlaces.ModelIn(stopped) is not { } name)
+        {
+            return false;
+        }
+
+        if (!cache.TryGetValue(name, out var known) || time.GetElapsedTime(known.ReadAt) >= CacheTime)
+        {
+            // What was found once stays: while the stop holds the model, its answers become the older rows of the journal.
+            cache[name] = known = (time.GetTimestamp(), [.. (await RequestedAsync(name, cancellationToken)).Union(known.Places ?? [])]);
+        }
+
+        return known.Places.Any(place => places.Contains(StopPlaces.Line(place), StringComparison.Ordinal));
+    }
+
+    private async Task<IEnumerable<string>> RequestedAsync(string name, CancellationToken cancellationToken)
+    {
+        var journal = units.Dialect.Table("effect_journal");
+        var requests = await units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT DISTINCT COALESCE(substr(i.args, 1, {ModelAddress.MaxBytes}), @none)
+                FROM (SELECT run_id, effect_key FROM (SELECT run_id, effect_key, model FROM {journal} ORDER BY run_id DESC, seq DESC
+                  LIMIT {KnownNames.Lately}) AS j WHERE model = @name LIMIT {MaxAnswers}) AS o
+                JOIN {journal} AS i ON i.run_id = o.run_id AND i.effect_key = o.effect_key AND i.kind = '{JournalKind.Intent}'
+                """,
+                ("name", name, ColumnKind.Text),
+                ("none", "{}"u8.ToArray(), ColumnKind.Bytes)
+            ),
+            row => ModelAddress.In(row.GetFieldValue<byte[]>(0))?.Names.FirstOrDefault(),
+            cancellationToken
+        );
+        // A client that names neither model nor provider cannot be told from any other.
+        var places = requests.Select(requested => requested is null ? StopPlaces.Tool(StopPlaces.Models) : StopPlaces.Model(requested));
+        // A worker of another team, or one that starts later, may see no such answer in the journal.
+        return Dated().Match(name) is { Success: true } dated ? places.Append(StopPlaces.Model(dated.Groups["model"].Value)) : places;
+    }
+
+    [GeneratedRegex(@"^(?<model>.+)-\d{4}-?\d{2}-?\d{2}$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Dated();
+}

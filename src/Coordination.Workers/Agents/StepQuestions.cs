@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Workers;
+
+/// <summary>The questions that an attempt asks people: each returns its answer, or suspends the attempt until there is one.</summary>
+internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> answers, QuestionIds ids, Suspension suspension)
+{
+    private const string ApprovalPrefix = "approval:";
+
+    private readonly ConcurrentDictionary<string, int> approvals = new(StringComparer.Ordinal);
+
+    public T Ask<T>(string questionId, string question, TimeSpan? openFor)
+    {
+        var id = ids.Of(questionId, question);
+        var note = "";
+        if (answers.TryGetValue(id, out var answer))
+        {
+            if (AgentValue.TryRead<T>(answer, "answer", out var value, out var problem))
+            {
+                return value!;
+            }
+
+            note = $"The last answer was refused ({Text.Bounded(problem!.Message, 300).TrimEnd('.')}). ";
+        }
+
+        if (question.Length > InputRequired.MaxQuestionLength)
+        {
+            // Raised like the question itself: an agent that catches it must not go on as if it had an answer.
+            throw suspension.Raise(
+                new PermanentFailure(
+                    $"Question '{id}' has {question.Length:N0} characters; at most {InputRequired.MaxQuestionLength:N0} can be shown. Store the text elsewhere and ask with a reference.",
+                    ReasonCode.ContractInvalid
+                )
+            );
+        }
+
+        ids.Record(questionId);
+        var text = note.Length + question.Length <= InputRequired.MaxQuestionLength ? note + question : question;
+        throw suspension.Raise(
+            new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), openFor) { IsFromAgent = true, RefusesAnswer = note.Length > 0 }
+        );
+    }
+
+    /// <summary>
+    /// Asks whether a model may make one call. The question's id covers the arguments, so an approval never carries over to other arguments, and a second
+    /// equal call is a second question.
+    /// </summary>
+    public bool Approve(string tool, IDictionary<string, object?>? arguments)
+    {
+        var json = JsonSerializer.SerializeToElement(arguments?.ToDictionary() ?? [], ChatJson.Options);
+        var call = $"{tool} with {Encoding.UTF8.GetString(CanonicalJson.Of(json))}";
+        var number = approvals.AddOrUpdate(call, 1, (_, before) => before + 1);
+        return Ask<bool>(
+            ApprovalPrefix + Digest.Of(call),
+            $"May the agent call {call}{(number == 1 ? "" : $" again (call {number})")}?",
+            openFor: null
+        );
+    }
+}

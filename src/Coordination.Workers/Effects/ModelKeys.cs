@@ -1,0 +1,83 @@
+namespace Coordination.Workers;
+
+/// <summary>The journal key of one call of a model.</summary>
+internal sealed record ModelKey(string Value, string PromptHash);
+
+/// <summary>
+/// Finds the journal record of a call of a model. A record belongs to a prompt and to the model that its intent addresses. Equal prompts have
+/// consecutive ordinals, and an attempt gives each record to one call. The key itself does not contain the model, so that workers of earlier releases
+/// find the same records.
+/// </summary>
+internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> keyOf)
+{
+    /// <summary>Ordinals of calls that never wrote their intent leave gaps; no step starts more equal calls at once than this.</summary>
+    private const int MaxGap = 10_000;
+
+    private readonly Lock gate = new();
+    private readonly HashSet<string> taken = new(StringComparer.Ordinal);
+
+    /// <summary>The calls that have ended without an answer in this attempt. Asking the same model the same again continues such a call.</summary>
+    private readonly Dictionary<string, ModelAddress> unanswered = new(StringComparer.Ordinal);
+
+    /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
+    public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
+
+    /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
+    /// <param name="hash">Of the prompt.</param>
+    /// <param name="to">The model that the call addresses.</param>
+    /// <param name="legacyOnly">The hash is of the prompt as an earlier release built it.</param>
+    public ModelKey? TakeRecorded(string hash, ModelAddress to, bool legacyOnly = false)
+    {
+        lock (gate)
+        {
+            var records = InOrder(hash)
+                .FindAll(call => !taken.Contains(call.Key) && (!legacyOnly || IsLegacy(call)) && IsSameModel(call, to));
+            var found =
+                records.Find(call => !unanswered.ContainsKey(call.Key) && IsSameEndpoint(call, to))
+                ?? records.Find(call => unanswered.GetValueOrDefault(call.Key) == to)
+                // Workers may reach one model through different endpoints. Its answer counts for all of them, and its failure does not.
+                ?? records.Find(call => call.Status == EffectStatus.Succeeded);
+            return found is not null && taken.Add(found.Key) ? new ModelKey(found.Key, hash) : null;
+        }
+    }
+
+    /// <summary>The key for a call that the journal does not have.</summary>
+    public ModelKey TakeNew(string hash)
+    {
+        lock (gate)
+        {
+            var key = Keys(hash).First(key => ledger.Find(key) is null && taken.Add(key));
+            return new ModelKey(key, hash);
+        }
+    }
+
+    /// <summary>The call has ended without an answer.</summary>
+    public void Release(ModelKey key, ModelAddress to)
+    {
+        lock (gate)
+        {
+            taken.Remove(key.Value);
+            unanswered[key.Value] = to;
+        }
+    }
+
+    private IEnumerable<string> Keys(string hash) => Enumerable.Range(1, int.MaxValue - 1).Select(ordinal => keyOf(hash, ordinal));
+
+    private List<EffectState> InOrder(string hash)
+    {
+        var count = ledger.Where(call => call.ArgsHash == hash && StopPlaces.IsModelCall(call.Tool)).Count;
+        return [.. Keys(hash).Take(count + MaxGap).Select(ledger.Find).OfType<EffectState>().Take(count)];
+    }
+
+    private static bool IsLegacy(EffectState call) =>
+        call is { Class: EffectClass.Pure, Status: EffectStatus.Succeeded or EffectStatus.Failed, Calls: > 0 }
+        && StopPlaces.IsModelCall(call.Tool)
+        && ModelAddress.In(call.Args) is null or { IsLegacy: true };
+
+    // The first release recorded no address.
+    private static bool IsSameModel(EffectState call, ModelAddress to) =>
+        ModelAddress.In(call.Args) is not { } asked || (asked.Model, asked.Provider) == (to.Model, to.Provider);
+
+    private static bool IsSameEndpoint(EffectState call, ModelAddress to) =>
+        ModelAddress.In(call.Args) is not { IsLegacy: false } asked || asked.Endpoint == to.Endpoint;
+}

@@ -1,0 +1,25 @@
+namespace Coordination.Workers;
+
+/// <summary>
+/// Notes in an intent which calls enclose it. A replay returns the recorded result of the outer call and never reaches the nested effect, which must
+/// then not look as if the agent had gone another way.
+/// </summary>
+internal static class NestedEffects
+{
+    private const int KeyPrefix = 12;
+    private const int MaxDepth = 10;
+
+    /// <summary>The detail of an intent: the note, followed by the enclosing calls.</summary>
+    public static string? Detail(string? note, EffectScope? outer)
+    {
+        var inside = outer is null ? null : string.Join(", ", outer.Keys.TakeLast(MaxDepth).Select(Mark));
+        return note is null ? inside
+            : inside is null ? Text.Bounded(note, 500)
+            : $"{Text.Bounded(note, 250)}, {inside}";
+    }
+
+    public static bool IsInside(EffectState effect, string outerKey) =>
+        effect.IntentDetail?.Contains(Mark(outerKey), StringComparison.Ordinal) == true;
+
+    private static string Mark(string key) => $"inside {key[..KeyPrefix]}";
+}

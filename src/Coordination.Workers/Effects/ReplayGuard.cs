@@ -1,0 +1,175 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Contracts;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Notices that a resumed step has left its recorded path. If the prompt has changed, usually because it contains a clock, the model is asked again and
+/// may want the same refund with another amount. That is a new key, so only a person can tell it from a second refund.
+/// </summary>
+internal sealed class ReplayGuard(
+    SessionSettings settings,
+    StepJournal journal,
+    EffectLedger ledger,
+    StepFailures failures,
+    Suspension suspension
+)
+{
+    public const string QuestionPrefix = "diverged:";
+
+    private const int MaxListed = 20;
+    private const int MaxShownArgs = 1_200;
+    private const int KeyPrefix = 20;
+
+    /// <summary>A parallel branch that is about to replay its own effect of the tool gets this long to do so.</summary>
+    private static readonly TimeSpan ForOtherBranches = TimeSpan.FromMilliseconds(300);
+
+    private readonly Lock gate = new();
+    private readonly HashSet<string> requested = new(StringComparer.Ordinal);
+    private readonly HashSet<string> received = new(StringComparer.Ordinal);
+
+    /// <summary>The attempt and epoch that asked for the newest model answer which this attempt has received.</summary>
+    private (int Attempt, long Epoch) newestAnswer;
+
+    /// <summary>Effects that the step has made before and that this attempt has not asked for: the agent went another way.</summary>
+    public IReadOnlyList<string> Forgotten =>
+        [
+            .. Unrequested(effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted)
+                .Take(MaxListed)
+                .Select(effect => $"{effect.Tool} ({effect.Key})"),
+        ];
+
+    public void Requested(string key)
+    {
+        lock (gate)
+        {
+            requested.Add(key);
+        }
+    }
+
+    public void Received(EffectState state)
+    {
+        lock (gate)
+        {
+            received.Add(state.Key);
+            if (state.Class == EffectClass.Pure && StopPlaces.IsModelCall(state.Tool) && state.CalledBy.CompareTo(newestAnswer) > 0)
+            {
+                newestAnswer = state.CalledBy;
+            }
+        }
+    }
+
+    /// <summary>Lets the first call of an effect begin, unless it may repeat an earlier effect of its tool under a new key.</summary>
+    /// <exception cref="InputRequiredException">A person has to decide.</exception>
+    /// <exception cref="EffectFailure">A person has refused it.</exception>
+    /// <exception cref="PermanentFailure">No person can be asked.</exception>
+    public async Task AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
+    {
+        if (intent.Tool.Class == EffectClass.Pure || Undecided(intent).Count == 0)
+        {
+            return;
+        }
+
+        await Task.Delay(ForOtherBranches, settings.Time, cancellationToken);
+        suspension.ThrowIfRaised();
+        if (Undecided(intent) is not [var first, ..] earlier)
+        {
+            return;
+        }
+
+        if (Answers(earlier).Any(answer => !answer.Allowed))
+        {
+            const string Refused =
+                "A person refused this call, because the step has already made an earlier call of the tool. The earlier call stands.";
+            await journal.AppendAsync(
+                journal.Record(JournalKind.Decision, intent) with
+                {
+                    Code = ReasonCode.IdempotencyConflict,
+                    Detail = Refused,
+                }
+            );
+            throw failures.Of(intent, ReasonCode.IdempotencyConflict, retryable: false, detail: Refused);
+        }
+
+        var cause =
+            $"The step resumed and its model gave a new answer, usually because the prompt contains a clock or a random value. It now wants a new call of {intent.Tool.Id} and has not repeated its request for the earlier one.";
+        throw suspension.Raise<Exception>(
+            settings.Order is CarryOutOrder
+                ? new InputRequiredException(
+                    PrefixOf(earlier) + intent.Key[..KeyPrefix],
+                    Question(cause, earlier, intent),
+                    AgentJson.SchemaOf<bool>(),
+                    openFor: null
+                )
+                : new PermanentFailure(
+                    $"{cause} A vote or a compensation cannot ask a person. Earlier call: {first.Key}.",
+                    ReasonCode.IdempotencyConflict
+                )
+        );
+    }
+
+    /// <summary>
+    /// The earlier effects of the tool that may have happened, that are older than a model answer on which this attempt acts, and that no person has
+    /// told apart from this attempt's effects. Comparing ages also covers a worker that died between the fresh answer and the question.
+    /// </summary>
+    private IReadOnlyList<EffectState> Undecided(EffectIntent intent)
+    {
+        lock (gate)
+        {
+            var earlier = Unrequested(effect =>
+                effect.CalledBy.CompareTo(newestAnswer) < 0
+                && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
+                && StopPlaces.NameOfTool(effect.Tool) == StopPlaces.NameOfTool(intent.Tool.Id)
+            );
+            return earlier.Count == 0 || IsAllowed(earlier) ? [] : earlier;
+        }
+    }
+
+    /// <summary>A person has seen exactly these earlier effects and allowed a new effect that this attempt has asked for.</summary>
+    private bool IsAllowed(IReadOnlyList<EffectState> earlier) =>
+        Answers(earlier).Any(answer => answer.Allowed && requested.Any(key => key[..KeyPrefix] == answer.NewKey));
+
+    /// <summary>What people have said about new effects beside these earlier ones.</summary>
+    private IEnumerable<(string NewKey, bool Allowed)> Answers(IReadOnlyList<EffectState> earlier)
+    {
+        var prefix = PrefixOf(earlier);
+        return settings
+            .Answers.Where(answer => answer.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(answer => answer.Value.ValueKind is JsonValueKind.True or JsonValueKind.False)
+            .Select(answer => (answer.Key[prefix.Length..], answer.Value.GetBoolean()));
+    }
+
+    private static string PrefixOf(IReadOnlyList<EffectState> earlier) =>
+        $"{QuestionPrefix}{Digest.Of(string.Concat(earlier.Select(effect => effect.Key).Order(StringComparer.Ordinal)))}:";
+
+    private IReadOnlyList<EffectState> Unrequested(Func<EffectState, bool> condition)
+    {
+        lock (gate)
+        {
+            return !ledger.IsResumed
+                ? []
+                : ledger.Where(effect =>
+                    effect.Class != EffectClass.Pure
+                    && !requested.Contains(effect.Key)
+                    && condition(effect)
+                    && !received.Any(outer => NestedEffects.IsInside(effect, outer))
+                );
+        }
+    }
+
+    private static string Question(string cause, IReadOnlyList<EffectState> earlier, EffectIntent intent)
+    {
+        var calls = earlier
+            .Take(MaxListed)
+            .Select(effect =>
+                $"Earlier call ({(effect.Status == EffectStatus.Succeeded ? "done" : "perhaps done")} at {effect.CalledAt:u}): {Shown(effect.Args)}"
+            );
+        var more = earlier.Count > MaxListed ? $"\nThe journal has {earlier.Count - MaxListed} more earlier calls." : "";
+        return $"May the step call {intent.Tool.Id} again? {cause}\nNew call: {Shown(intent.Args)}\n{string.Join("\n", calls)}{more}\n"
+            + "Answer true to make the new call as well, or false to refuse it.";
+    }
+
+    private static string Shown(byte[]? args) =>
+        args is null ? "(its arguments were too large to keep)" : Text.Bounded(Encoding.UTF8.GetString(args), MaxShownArgs);
+}

@@ -1,0 +1,17 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>The JSON of prompts, answers and tool results: that of Microsoft.Extensions.AI, with a provider's own content types written as their base types.</summary>
+internal static class ChatJson
+{
+    public static readonly JsonSerializerOptions Options = new(AIJsonUtilities.DefaultOptions)
+    {
+        TypeInfoResolver = AIJsonUtilities.DefaultOptions.TypeInfoResolver!.WithAddedModifier(type =>
+            type.PolymorphismOptions?.UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor
+        ),
+    };
+}

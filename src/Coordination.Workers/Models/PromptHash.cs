@@ -1,0 +1,98 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>What identifies a prompt in the journal. Changing anything here makes resumed steps ask their models again.</summary>
+internal static class PromptHash
+{
+    /// <summary>The messages and the main options. It is also what <see cref="AgentOptions.KeepPrompts"/> keeps.</summary>
+    public static JsonObject Basic(IList<ChatMessage> prompt, ChatOptions? options)
+    {
+        var messages = JsonSerializer.SerializeToNode(prompt, ChatJson.Options)!.AsArray();
+        foreach (var message in messages.OfType<JsonObject>())
+        {
+            // Clients generate these anew, and they mean nothing to the model.
+            message.Remove("createdAt");
+            message.Remove("messageId");
+        }
+
+        return new JsonObject
+        {
+            ["messages"] = messages,
+            ["model"] = options?.ModelId,
+            ["instructions"] = options?.Instructions,
+            ["temperature"] = options?.Temperature,
+            ["seed"] = options?.Seed,
+            ["format"] = options?.ResponseFormat is { } format ? JsonSerializer.SerializeToNode(format, ChatJson.Options) : null,
+            ["tools"] = options?.Tools is { } tools ? new JsonArray([.. tools.Select(tool => (JsonNode?)tool.Name)]) : null,
+        };
+    }
+
+    /// <summary>The hash of everything that changes the answer. Of a failed tool call only the fact counts, not the library's wording.</summary>
+    public static string Of(JsonObject basic, ChatOptions? options)
+    {
+        var whole = WithFurther(basic, options);
+        foreach (var content in ContentsOf(whole).Where(content => ToolFailure.IsOne(content["result"])))
+        {
+            content["result"] = "failed";
+        }
+
+        if (options?.ConversationId is { } conversation)
+        {
+            // The provider holds the earlier turns, so equal messages in two conversations are two prompts.
+            whole["conversation"] = conversation;
+        }
+
+        return Hash(whole);
+    }
+
+    /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>
+    public static string OfMessages(IList<ChatMessage> prompt) => Hash(Basic(prompt, options: null));
+
+    public static IEnumerable<JsonObject> ContentsOf(JsonObject basic) =>
+        basic["messages"]!.AsArray().SelectMany(message => message?["contents"]?.AsArray() ?? []).OfType<JsonObject>();
+
+    public static string Hash(JsonObject whole) =>
+        Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(JsonSerializer.SerializeToElement(whole))));
+
+    /// <summary>A copy with the remaining options: limits, how tools are chosen, and their parameters.</summary>
+    public static JsonObject WithFurther(JsonObject basic, ChatOptions? options)
+    {
+        var whole = basic.DeepClone().AsObject();
+        if (options is not null && Further(options) is { Count: > 0 } further)
+        {
+            whole["further"] = further;
+        }
+
+        return whole;
+    }
+
+    private static JsonObject Further(ChatOptions options)
+    {
+        var plain = options.Clone();
+        (plain.ModelId, plain.Instructions, plain.Temperature, plain.Seed, plain.ResponseFormat) = (null, null, null, null, null);
+        // Additional properties have types that are unknown here.
+        (plain.ConversationId, plain.AdditionalProperties) = (null, null);
+        var further = JsonSerializer.SerializeToNode(plain, ChatJson.Options)!.AsObject();
+        if (options.Tools?.OfType<AIFunctionDeclaration>().ToList() is { Count: > 0 } functions)
+        {
+            further["tools"] = new JsonArray([
+                .. functions.Select(tool =>
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["name"] = tool.Name,
+                            ["description"] = tool.Description,
+                            ["takes"] = JsonNode.Parse(tool.JsonSchema.GetRawText()),
+                        }
+                ),
+            ]);
+        }
+
+        return further;
+    }
+}

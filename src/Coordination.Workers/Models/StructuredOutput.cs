@@ -1,0 +1,89 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// The response format for a type, as <c>GetResponseAsync&lt;T&gt;</c> of Microsoft.Extensions.AI sends it. Providers require an object at the root, so any
+/// other type travels as the member <c>data</c> of one.
+/// </summary>
+internal static class StructuredOutput<T>
+{
+    private const string Wrapper = "data";
+    private const int MaxName = 64;
+
+    private static readonly Lazy<(ChatResponseFormatJson Format, bool IsWrapped)> Built = new(Build);
+
+#pragma warning disable CA1000, MA0018 // The type is the cache of the format.
+    public static ChatResponseFormatJson Format => Built.Value.Format;
+
+    /// <summary>The JSON of the value in an answer; null if the answer's last message does not begin with JSON.</summary>
+    public static JsonElement? ValueIn(ChatResponse response)
+    {
+        try
+        {
+            // Some models repeat the object.
+            var reader = new Utf8JsonReader(
+                Encoding.UTF8.GetBytes(response.Messages.LastOrDefault()?.Text ?? ""),
+                new() { AllowMultipleValues = true }
+            );
+            var json = JsonElement.ParseValue(ref reader);
+            // A provider that ignores the format may answer with the bare value.
+            return Built.Value.IsWrapped && json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Wrapper, out var data) ? data
+                : json.ValueKind == JsonValueKind.Object ? json
+                : JsonSerializer.Deserialize<JsonElement>(response.Messages[^1].Text);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+#pragma warning restore CA1000, MA0018
+
+    private static (ChatResponseFormatJson, bool) Build()
+    {
+        var plain = ChatResponseFormat.ForJsonSchema<T>();
+        var schema = plain.Schema!.Value;
+        var isObject =
+            schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out var type) && type.ToString() == "object";
+        var name = plain.SchemaName![..Math.Min(plain.SchemaName!.Length, MaxName)];
+        return (ChatResponseFormat.ForJsonSchema(isObject ? schema : Wrapped(schema), name, plain.SchemaDescription), !isObject);
+    }
+
+    private static JsonElement Wrapped(JsonElement schema)
+    {
+        var value = JsonSerializer.SerializeToNode(schema);
+        MoveReferences(value);
+        return JsonSerializer.SerializeToElement(
+            new JsonObject
+            {
+                ["$schema"] = "https://json-schema.org/draft/2020-12/schema",
+                ["type"] = "object",
+                ["properties"] = new JsonObject { [Wrapper] = value },
+                ["additionalProperties"] = false,
+                ["required"] = new JsonArray(Wrapper),
+            }
+        );
+    }
+
+    /// <summary>A reference is a path from the root, and the root has moved.</summary>
+    private static void MoveReferences(JsonNode? node)
+    {
+        if (
+            node is JsonObject schema
+            && schema["$ref"] is JsonValue reference
+            && reference.TryGetValue(out string? path)
+            && path.StartsWith('#')
+        )
+        {
+            schema["$ref"] = $"#/properties/{Wrapper}{path[1..]}";
+        }
+
+        foreach (var child in node is JsonObject members ? members.Select(member => member.Value) : node as JsonArray ?? [])
+        {
+            MoveReferences(child);
+        }
+    }
+}

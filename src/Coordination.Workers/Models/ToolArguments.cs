@@ -1,0 +1,101 @@
+using System.Text.Json;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>The arguments that a model gave for a function.</summary>
+internal static class ToolArguments
+{
+    /// <summary>As the function gets them: <c>"100"</c> and <c>100</c> for a whole number are one argument, not two.</summary>
+    public static JsonElement Of(AIFunction function, AIFunctionArguments arguments) =>
+        JsonSerializer.SerializeToElement(
+            arguments.ToDictionary(
+                argument => argument.Key,
+                argument => Bound(function, argument.Key, argument.Value),
+                StringComparer.Ordinal
+            ),
+            function.JsonSerializerOptions
+        );
+
+    /// <summary>
+    /// Why the function's method cannot be called with them, for the model to read; null if it can. Found before the intent, it leaves no record that a
+    /// corrected call would conflict with, and no doubt.
+    /// </summary>
+    public static string? Problem(AIFunction function, AIFunctionArguments arguments)
+    {
+        var required =
+            function.JsonSchema.ValueKind == JsonValueKind.Object
+            && function.JsonSchema.TryGetProperty("required", out var names)
+            && names.ValueKind == JsonValueKind.Array
+                ? names.EnumerateArray().Select(name => name.ToString())
+                : [];
+        var missing = required
+            .Where(name => !arguments.ContainsKey(name) && ParameterOf(function, name) is { HasDefaultValue: false })
+            .Select(name => $"The required argument '{name}' is missing.");
+        var wrong = arguments
+            .Where(argument =>
+                argument.Value is JsonElement json
+                && IsOffered(function, argument.Key)
+                && ParameterOf(function, argument.Key) is { } parameter
+                && !TryRead(function, json, parameter.ParameterType, out _)
+            )
+            .Select(argument => $"The argument '{argument.Key}' does not fit its schema.");
+        return string.Join(" ", missing.Concat(wrong)) is { Length: > 0 } problem ? Text.Bounded(problem, 500) : null;
+    }
+
+    private static bool IsOffered(AIFunction function, string name) =>
+        function.JsonSchema.ValueKind == JsonValueKind.Object
+        && function.JsonSchema.TryGetProperty("properties", out var offered)
+        && offered.ValueKind == JsonValueKind.Object
+        && offered.TryGetProperty(name, out _);
+
+    private static System.Reflection.ParameterInfo? ParameterOf(AIFunction function, string name) =>
+        function.UnderlyingMethod?.GetParameters().FirstOrDefault(parameter => parameter.Name == name);
+
+    private static object? Bound(AIFunction function, string name, object? value)
+    {
+        if (ParameterOf(function, name)?.ParameterType is not { } type || value is not JsonElement json)
+        {
+            return value;
+        }
+
+        return
+            TryRead(function, json, type, out var read)
+            || (
+                json.ValueKind == JsonValueKind.String
+                && type != typeof(string)
+                && TryParse(json.GetString()!, out var inner)
+                && TryRead(function, inner, type, out read)
+            )
+            ? JsonSerializer.SerializeToElement(read, type, function.JsonSerializerOptions)
+            : value;
+    }
+
+    private static bool TryRead(AIFunction function, JsonElement json, Type type, out object? value)
+    {
+        try
+        {
+            value = json.Deserialize(type, function.JsonSerializerOptions);
+            return true;
+        }
+        catch (Exception error) when (error is JsonException or NotSupportedException)
+        {
+            value = null;
+            return false;
+        }
+    }
+
+    private static bool TryParse(string text, out JsonElement json)
+    {
+        try
+        {
+            json = JsonSerializer.Deserialize<JsonElement>(text);
+            return true;
+        }
+        catch (JsonException)
+        {
+            json = default;
+            return false;
+        }
+    }
+}

@@ -1,0 +1,136 @@
+using Coordination.Contracts;
+using Coordination.Testing.Providers;
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Models.Tests.Agents;
+
+public sealed class When_a_provider_or_a_tool_fails
+{
+    private readonly Shop shop = new();
+
+    [Theory]
+    [InlineData(WireFormat.OpenAIChat, ProviderError.QuotaExhausted, "insufficient_quota")]
+    [InlineData(WireFormat.OpenAIResponses, ProviderError.QuotaExhausted, "insufficient_quota")]
+    [InlineData(WireFormat.Anthropic, ProviderError.QuotaExhausted, "insufficient_quota")]
+    [InlineData(WireFormat.OpenAIChat, ProviderError.ContextTooLong, "context_length_exceeded")]
+    [InlineData(WireFormat.Anthropic, ProviderError.ContextTooLong, "context_length_exceeded")]
+    [InlineData(WireFormat.Anthropic, ProviderError.ModelNotFound, "not_found_error")]
+    public async Task The_providers_code_reaches_the_agent_in_every_attempt_and_nothing_is_retried(
+        WireFormat format,
+        ProviderError error,
+        string code
+    )
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Error(error));
+        var context = new TestAgentContext();
+        for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
+        {
+            var failure = await Should.ThrowAsync<EffectFailure>(context.Ask(provider.Client(format), Shop.Prompt));
+
+            failure.Code.ShouldBe(ReasonCode.NonRetryable);
+            failure.Detail!.ShouldContain(code);
+        }
+
+        provider.Requests.Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task The_SDKs_own_retries_do_not_hide_an_exhausted_quota()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.QuotaExhausted));
+        var client = provider.Client(WireFormat.OpenAIChat, settings: new() { Retries = 1, Handler = new EffectHttpHandler() });
+
+        (await Should.ThrowAsync<EffectFailure>(new TestAgentContext().Ask(client, Shop.Prompt))).Detail.ShouldBe(
+            "HTTP 429 (insufficient_quota)."
+        );
+        provider.Requests.Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task An_exhausted_quota_outside_the_journal_is_not_retried_either()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.QuotaExhausted));
+        await using var embedded = await Embedded.StartAsync();
+
+        var end = await embedded.EndAsync(
+            await embedded.SubmitAsync(async _ => (await provider.Client(WireFormat.OpenAIChat).GetResponseAsync("Hi.")).Text)
+        );
+
+        end.Detail!.ShouldContain("insufficient_quota");
+        provider.Requests.Count.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task The_agents_own_cancellation_is_no_failure_of_the_provider()
+    {
+        CancellationTokenSource? impatient = null;
+        await using var provider = ScriptedProvider.Start(
+            async (_, token) =>
+            {
+                if (impatient is { } source)
+                {
+                    await source.CancelAsync();
+                    await Task.Delay(Timeout.Infinite, token);
+                }
+
+                return Reply.Text("answered");
+            }
+        );
+        var model = new TestAgentContext().Model(provider.Client(WireFormat.OpenAIChat));
+        for (var call = 0; call < 3; call++)
+        {
+            using var source = impatient = new CancellationTokenSource();
+            await Should.ThrowAsync<OperationCanceledException>(model.GetResponseAsync(Shop.Prompt, cancellationToken: source.Token));
+        }
+
+        impatient = null;
+        (await model.GetResponseAsync(Shop.Prompt)).Text.ShouldBe("answered");
+    }
+
+    [Theory]
+    [InlineData("{}", "argument 'cents' is missing")]
+    [InlineData("""{"cents":"five"}""", "argument 'cents' does not fit")]
+    [InlineData("""{"cents":""", "argument 'cents' is missing")]
+    public async Task A_model_is_told_which_argument_is_wrong_and_its_corrected_call_is_made(string arguments, string told)
+    {
+        await using var provider = Shop.Provider(Reply.ToolCall("mail", arguments), Reply.ToolCall("mail", """{"cents":5}"""));
+        var context = new TestAgentContext();
+
+        var text = await Shop.TalkAsync(
+            context,
+            provider.Client(WireFormat.OpenAIChat),
+            [Shop.Tool(context, "mail", EffectClass.Irreversible, shop.Pay)]
+        );
+
+        text.ShouldContain(told);
+        shop.Refunds.ShouldBe([5]);
+    }
+
+    [Fact, Trait("req", "BKP-06")]
+    public async Task A_stop_holds_under_the_name_that_the_journal_shows_and_under_the_endpoint()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("answered") with { Model = "gpt-4.1-2025-04-14" });
+        await using var other = ScriptedProvider.Start(_ => Reply.Text("other"));
+        await using var embedded = await Embedded.StartAsync();
+        Task<Guid> AskAsync(ScriptedProvider at, string model) =>
+            embedded.SubmitAsync(async context => (await context.Ask(at.Client(WireFormat.OpenAIChat, model), Shop.Prompt)).Text);
+        var first = await AskAsync(provider, "my-deployment");
+        await embedded.OutputAsync(first);
+        await embedded.RestartAsync();
+
+        foreach (var name in new[] { (await embedded.JournalAsync(first, "model")).Single(), provider.Endpoint.Authority })
+        {
+            var (stop, before) = (await embedded.Stops.StopAsync(StopTarget.Model(name), "ada", note: name), provider.Requests.Count);
+            stop.Warning.ShouldBeNull();
+            var held = await AskAsync(provider, "my-deployment");
+
+            await embedded.SuspendedAsync(held, name);
+            (await embedded.OutputAsync(await AskAsync(other, "llama"))).ShouldBe("other");
+            provider.Requests.Count.ShouldBe(before);
+
+            await embedded.Stops.ResumeAsync(stop.Stop.Id, "ada");
+            (await embedded.OutputAsync(held)).ShouldBe("answered");
+        }
+    }
+}
