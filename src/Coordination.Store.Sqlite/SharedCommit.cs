@@ -33,7 +33,8 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
     /// <summary>Tells them one after the other; without the writer's turn, since they go on at once.</summary>
     public void Tell(Burst burst)
     {
-        if (members.Count == 1)
+        // A failure may be reported by another caller, on whose thread the member must not continue.
+        if (members.Count == 1 && failure is null)
         {
             TellAll(burst);
             return;

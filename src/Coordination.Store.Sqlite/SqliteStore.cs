@@ -55,7 +55,7 @@ internal sealed class SqliteStore(
 
     public async Task<int> ExecuteAsync(Statement statement, CancellationToken cancellationToken = default)
     {
-        var transaction = await writer.BeginAsync(cancellationToken);
+        var transaction = await writer.BeginAsync(cancellationToken).ConfigureAwait(false);
         int affected;
         try
         {
@@ -67,11 +67,11 @@ internal sealed class SqliteStore(
         }
         catch
         {
-            await writer.RollBackAsync();
+            await writer.RollBackAsync().ConfigureAwait(false);
             throw;
         }
 
-        await writer.CommitAsync();
+        await writer.CommitAsync().ConfigureAwait(false);
         return affected;
     }
 

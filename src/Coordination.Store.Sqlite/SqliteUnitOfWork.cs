@@ -29,8 +29,14 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
     {
         phase.Usable();
         var query = new Statement(read.Locked, ("id", id, ColumnKind.Uuid));
-        var isBeside = !alone && phase is UnitOfWorkPhase.Idle && held is null && await EnterRowAsync(read, id, cancellationToken);
-        var rows = isBeside ? store.Readers.Query(query, read.Read) : await QueryAsync(query, read.Read, cancellationToken);
+        var isBeside =
+            !alone
+            && phase is UnitOfWorkPhase.Idle
+            && held is null
+            && await EnterRowAsync(read, id, cancellationToken).ConfigureAwait(false);
+        var rows = isBeside
+            ? store.Readers.Query(query, read.Read)
+            : await QueryAsync(query, read.Read, cancellationToken).ConfigureAwait(false);
         return rows.Count == 0 ? null : rows[0];
     }
 
@@ -41,7 +47,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             return known;
         }
 
-        await OpenAsync(cancellationToken);
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
         return isNew!.Value;
     }
 
@@ -51,7 +57,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         CancellationToken cancellationToken = default
     )
     {
-        await OpenAsync(cancellationToken);
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
         ThrowIfDuplicate();
         try
         {
@@ -59,7 +65,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
         catch
         {
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -96,7 +102,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
 
     public async ValueTask<DbTransaction> GetTransactionAsync(CancellationToken cancellationToken = default)
     {
-        await OpenAsync(cancellationToken);
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
         ThrowIfDuplicate();
         return transaction!;
     }
@@ -106,7 +112,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         phase.Usable();
         try
         {
-            await StoreAsync(cancellationToken);
+            await StoreAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -120,7 +126,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         {
             if (phase is UnitOfWorkPhase.Idle or UnitOfWorkPhase.Open)
             {
-                await CloseAsync();
+                await CloseAsync().ConfigureAwait(false);
             }
         }
         finally
@@ -138,7 +144,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         {
             var entering = store.Rows.EnterAsync(table, id, this, patience.Token);
             var waits = !entering.IsCompleted;
-            var left = await entering;
+            var left = await entering.ConfigureAwait(false);
             held = (table, id);
             if (waits && left is null)
             {
@@ -182,7 +188,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             // Before the turn, where it has not begun.
             List<Statement> timers = [.. changes.Timers.Select(timer => SqliteOutbox.Insert(timer, TimeSpan.Zero))];
             List<Statement> messages = [.. changes.Messages.Select(message => SqliteOutbox.Insert(message, store.Options.Grace))];
-            await OpenAsync(cancellationToken);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
             if (Settlement.Of(Dialect, inbox) is { } settlement)
             {
                 Run(settlement);
@@ -200,7 +206,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
         catch
         {
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
             throw;
         }
 
@@ -211,7 +217,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             store.Rows.Offer(table, id, this, WithTheWriter);
         }
 
-        await store.Writer.CommitAsync();
+        await store.Writer.CommitAsync().ConfigureAwait(false);
         phase = UnitOfWorkPhase.Done;
         if (isNew == true)
         {
@@ -269,7 +275,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             return;
         }
 
-        transaction = await store.Writer.BeginAsync(cancellationToken);
+        transaction = await store.Writer.BeginAsync(cancellationToken).ConfigureAwait(false);
         phase = UnitOfWorkPhase.Open;
         try
         {
@@ -277,7 +283,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
         catch
         {
-            await CloseAsync();
+            await CloseAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -303,7 +309,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         if (transaction is not null)
         {
             transaction = null;
-            await store.Writer.RollBackAsync();
+            await store.Writer.RollBackAsync().ConfigureAwait(false);
         }
     }
 

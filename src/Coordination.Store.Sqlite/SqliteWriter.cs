@@ -37,7 +37,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         Interlocked.Increment(ref waiting);
         try
         {
-            if (!await turn.WaitAsync(options.LockTimeout, cancellationToken))
+            if (!await turn.WaitAsync(options.LockTimeout, cancellationToken).ConfigureAwait(false))
             {
                 throw new TimeoutException(
                     $"No turn to write to {options.Path} within SqliteStoreOptions.LockTimeout ({options.LockTimeout}). "
@@ -96,7 +96,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
         else if (isFirst)
         {
-            _ = CommitLaterAsync(all);
+            _ = Detached.Invoke(() => CommitLaterAsync(all));
         }
 
         return mine;
@@ -132,7 +132,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         over?.Tell(burst);
         if (seen is not null)
         {
-            await seen.Ended;
+            await seen.Ended.ConfigureAwait(false);
         }
     }
 
@@ -140,9 +140,9 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     private async Task CommitLaterAsync(SharedCommit all)
     {
         var last = turn.WaitAsync();
-        if (await Task.WhenAny(last, all.Ended) != last)
+        if (await Task.WhenAny(last, all.Ended).ConfigureAwait(false) != last)
         {
-            await last;
+            await last.ConfigureAwait(false);
             turn.Release();
             return;
         }

@@ -59,7 +59,7 @@ internal sealed class RunEnds
             if (!asking)
             {
                 asking = true;
-                _ = Task.Run(AskAsync, CancellationToken.None);
+                _ = Detached.Run(AskAsync);
             }
         }
 

@@ -67,7 +67,9 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
     /// <summary>Reads them anew, unless somebody has in the meantime.</summary>
     /// <param name="old">How old they may be now; zero: they are read after this call.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    public async Task RefreshAsync(TimeSpan old, CancellationToken cancellationToken)
+    public Task RefreshAsync(TimeSpan old, CancellationToken cancellationToken) => Detached.Invoke(() => ReadAsync(old, cancellationToken));
+
+    private async Task ReadAsync(TimeSpan old, CancellationToken cancellationToken)
     {
         var called = time.GetTimestamp();
         await reading.WaitAsync(cancellationToken);

@@ -68,7 +68,7 @@ internal static class Backbone
         services.AddOperations();
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<AgentTypeReads>();
-        services.AddSingleton<TeamDesk>();
+        services.AddSingleton(all => new TeamDesk(all.GetRequiredService<StoreDataSource>().Pool, all.GetRequiredService<TeamStore>()));
         services.AddSingleton<HeldWork>();
         services.AddSingleton<StopReach>();
     }

@@ -16,7 +16,7 @@ internal sealed class Office : IAsyncDisposable
 
     private Office(ServiceProvider services) => this.services = services;
 
-    public NpgsqlDataSource Database => services.GetRequiredService<NpgsqlDataSource>();
+    public NpgsqlDataSource Database => services.GetRequiredService<StoreDataSource>().Pool;
 
     public RunClient Runs => services.GetRequiredService<RunClient>();
 

@@ -16,6 +16,7 @@ internal static class DatabaseProbe
         var connection = new NpgsqlConnectionStringBuilder(settings.Database!.ConnectionString)
         {
             Pooling = false,
+            Enlist = false,
             Timeout = Math.Clamp(settings.Database.Timeout, 1, SecondsPerLook),
         };
         try

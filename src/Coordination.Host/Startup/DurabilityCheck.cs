@@ -19,7 +19,7 @@ internal static class DurabilityCheck
     /// <exception cref="CommandFailure">The database confirms what it may lose.</exception>
     public static async Task<IReadOnlyList<string>> DatabaseAsync(HostSettings settings, CancellationToken cancellationToken)
     {
-        var address = new NpgsqlConnectionStringBuilder(settings.Database!.ConnectionString) { Pooling = false };
+        var address = new NpgsqlConnectionStringBuilder(settings.Database!.ConnectionString) { Pooling = false, Enlist = false };
         await using var connection = new NpgsqlConnection(address.ConnectionString);
         await connection.OpenAsync(cancellationToken);
         await using var command = new NpgsqlCommand(SettingsText, connection);

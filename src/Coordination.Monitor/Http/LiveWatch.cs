@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Hosting;
+using Coordination.Persistence;
 
 namespace Coordination.Monitor;
 
@@ -13,7 +13,7 @@ internal sealed partial class LiveWatch(
     NavReads nav,
     TimeProvider time,
     ILogger<LiveWatch> logger
-) : BackgroundService
+) : DetachedService
 {
     private const int MostRows = 200;
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(300);

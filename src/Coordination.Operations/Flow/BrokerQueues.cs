@@ -57,7 +57,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
             if (loop.IsCompleted && !stopping.IsCancellationRequested)
             {
                 asked = New();
-                loop = Task.Run(() => WatchAsync(settings, stopping.Token), CancellationToken.None);
+                loop = Detached.Run(() => WatchAsync(settings, stopping.Token));
             }
             return asked.Task;
         }

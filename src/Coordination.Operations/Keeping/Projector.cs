@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Coordination.Persistence;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Npgsql;
 
@@ -17,7 +16,7 @@ internal sealed partial class Projector(
     BrokerQueues broker,
     TimeProvider time,
     ILogger<Projector> logger
-) : BackgroundService
+) : DetachedService
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(10);

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Persistence;
-using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Monitor;
 
@@ -16,7 +15,7 @@ internal sealed partial class MatterWatch(
     MonitorOptions options,
     TimeProvider time,
     ILogger<MatterWatch> logger
-) : BackgroundService
+) : DetachedService
 {
     // Longer than a round of posting can take.
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(90);

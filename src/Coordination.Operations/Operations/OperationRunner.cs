@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Coordination.Persistence;
-using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Monitor;
 
@@ -15,7 +14,7 @@ internal sealed partial class OperationRunner(
     IUnitOfWorkFactory units,
     TimeProvider clock,
     ILogger<OperationRunner> log
-) : BackgroundService
+) : DetachedService
 {
     /// <summary>How long an operation is a process' without a word from it.</summary>
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(30);

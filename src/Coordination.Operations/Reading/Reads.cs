@@ -65,6 +65,6 @@ internal sealed class Reads : IQueries, IAsyncDisposable
         settings.Options =
             $"{settings.Options} -c statement_timeout={(int)options.ReadTimeout.TotalMilliseconds} -c default_transaction_read_only=on -c lock_timeout=1000".Trim();
         postgres.Prepare(builder);
-        return builder.Build();
+        return Detached.Invoke(builder.Build);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Coordination.Persistence;
 
 namespace Coordination.Monitor;
 
@@ -14,7 +15,7 @@ internal sealed class Shared<T>(TimeProvider time, TimeSpan age, Func<Cancellati
         lock (gate)
         {
             if (kept is not { } known || known.Value.IsFaulted || known.Value.IsCanceled || time.GetElapsedTime(known.At) >= age)
-                kept = known = (Task.Run(() => read(CancellationToken.None), CancellationToken.None), time.GetTimestamp());
+                kept = known = (Detached.Run(() => read(CancellationToken.None)), time.GetTimestamp());
             return known.Value.WaitAsync(cancellationToken);
         }
     }

@@ -31,7 +31,7 @@ internal sealed class PostgresLink : IProjectionLink
         // No commit waits for the disk, and no statement waits for a lock: every row written is the list's own.
         settings.Options = $"{settings.Options} -c synchronous_commit=off -c lock_timeout=2000 -c statement_timeout=20000".Trim();
         postgres.Prepare(builder);
-        return builder.Build();
+        return Detached.Invoke(builder.Build);
     }
 
     /// <summary>Null: another process keeps the list.</summary>

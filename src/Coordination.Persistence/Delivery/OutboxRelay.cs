@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -13,7 +12,7 @@ namespace Coordination.Persistence;
 ///    in the table.
 /// 4. The sweep (<see cref="OutboxSweep"/>) claims what is due: leftovers of a crash, refusals, timers.
 /// </summary>
-internal sealed partial class OutboxRelay : BackgroundService, IOutboxRelay
+internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
 {
     private readonly IOutboxStore store;
     private readonly OutboxDelivery delivery;
@@ -161,7 +160,7 @@ internal sealed partial class OutboxRelay : BackgroundService, IOutboxRelay
                         return Stay(row);
                     }
 
-                    _ = SendAsync(row, clock.GetTimestamp());
+                    StartSending(row);
                     return true;
             }
 
@@ -173,6 +172,9 @@ internal sealed partial class OutboxRelay : BackgroundService, IOutboxRelay
             row = next;
         }
     }
+
+    // It outlives the commit, and goes on with the rows that other callers put behind this one.
+    private void StartSending(OutboxRow row) => _ = Detached.Invoke(() => SendAsync(row, clock.GetTimestamp()));
 
     private async Task SendAsync(OutboxRow row, long since)
     {

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Persistence;
@@ -10,7 +9,7 @@ internal sealed partial class OpenDoor(
     IUnitOfWorkFactory units,
     TimeProvider time,
     ILogger<OpenDoor> logger
-) : BackgroundService
+) : DetachedService
 {
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(1);
     private volatile string? what;

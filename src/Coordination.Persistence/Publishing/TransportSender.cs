@@ -61,7 +61,7 @@ internal sealed class TransportSender(
                 clock
             );
             var link = new RabbitLink(settings, "publishing", services.GetService<BrokerLogin>(), clock, logger);
-            running = Task.Run(() => link.RunAsync(rabbit.RunAsync, stopping.Token), CancellationToken.None);
+            running = Detached.Run(() => link.RunAsync(rabbit.RunAsync, stopping.Token));
         }
         else
         {

@@ -50,7 +50,7 @@ internal sealed partial class LocalEndpoint
         this.units = units;
         this.clock = clock;
         this.logger = logger;
-        watch = clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
         pipe = context.CreateReceivePipeDispatcher();
     }
 

@@ -50,7 +50,7 @@ internal sealed partial class RabbitReceiving(
 
         receiving = [.. endpoints.All.Select(endpoint => new EndpointReceiving(endpoint, Declares, Tried, clock, logger))];
         var link = new RabbitLink(settings, "consuming", login: null, clock, logger);
-        running = Task.Run(() => link.RunAsync(ConsumeAsync, stopping.Token, ended.Token), CancellationToken.None);
+        running = Detached.Run(() => link.RunAsync(ConsumeAsync, stopping.Token, ended.Token));
         return Task.CompletedTask;
     }
 

@@ -1,3 +1,4 @@
+using System.Transactions;
 using MassTransit;
 using MassTransit.Saga;
 using Microsoft.EntityFrameworkCore;
@@ -92,6 +93,8 @@ internal sealed class SagaRepositoryFactory<TSaga>(
 
     private async Task<IReadOnlyList<Guid>> Find(ISagaQuery<TSaga> query, CancellationToken cancellationToken)
     {
+        // EF Core would enlist in the caller's transaction. The rest of the caller's context stays: the query is the caller's own.
+        using var outside = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
         await using var db = model.CreateContext();
         return await db.Set<TSaga>()
             .AsNoTracking()

@@ -1,6 +1,5 @@
 using Coordination.Persistence;
 using Coordination.Workers;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;
@@ -16,7 +15,7 @@ internal sealed partial class RunRetention(
     KnownTeams teams,
     TimeProvider time,
     ILogger<RunRetention> logger
-) : BackgroundService
+) : DetachedService
 {
     private const int Batch = 50;
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);

@@ -79,7 +79,7 @@ internal sealed class NewestPrimary
         {
             if (asked is null || Environment.TickCount64 - askedAt > AskAgain.TotalMilliseconds)
             {
-                (asked, askedAt) = (AskAllAsync(), Environment.TickCount64);
+                (asked, askedAt) = (Detached.Invoke(AskAllAsync), Environment.TickCount64);
             }
 
             return asked;

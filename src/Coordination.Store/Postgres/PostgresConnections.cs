@@ -1,3 +1,4 @@
+using System.Transactions;
 using Npgsql;
 
 namespace Coordination.Persistence;
@@ -12,12 +13,34 @@ internal sealed class PostgresConnections(NpgsqlDataSource pool)
 
     // Where new connections hang and others are free, nobody waits longer than this.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private readonly bool enlists = new NpgsqlConnectionStringBuilder(pool.ConnectionString).Enlist;
+
     private SemaphoreSlim Opening { get; } = new(AtOnce);
 
     /// <summary>So many the pool has.</summary>
     public int Most { get; } = new NpgsqlConnectionStringBuilder(pool.ConnectionString).MaxPoolSize;
 
-    public async ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default)
+    /// <summary>Opens a connection that is no part of the caller's transaction scope, also where the application's data source would enlist it.</summary>
+    public ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default) =>
+        enlists && IsInScope() ? OpenOutsideAsync(cancellationToken) : OpenInTurnAsync(cancellationToken);
+
+    private static bool IsInScope()
+    {
+        try
+        {
+            return Transaction.Current is not null;
+        }
+        catch (InvalidOperationException)
+        {
+            // The scope is completed and not yet disposed.
+            return true;
+        }
+    }
+
+    private ValueTask<NpgsqlConnection> OpenOutsideAsync(CancellationToken cancellationToken) =>
+        new(Detached.Run(() => OpenInTurnAsync(cancellationToken).AsTask()));
+
+    private async ValueTask<NpgsqlConnection> OpenInTurnAsync(CancellationToken cancellationToken)
     {
         var hasTurn = await Opening.WaitAsync(LongestWait, cancellationToken).ConfigureAwait(false);
         try

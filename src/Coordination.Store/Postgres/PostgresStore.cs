@@ -43,12 +43,12 @@ internal sealed class PostgresStore(
         CancellationToken cancellationToken = default
     )
     {
-        await using var connection = await connections.OpenAsync(cancellationToken);
+        await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
         await using var command = connection.CreateCommand();
         statement.BindTo(command);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken).OrForgottenBy(connection);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken).OrForgottenBy(connection).ConfigureAwait(false);
         var rows = new List<T>();
-        while (await reader.ReadAsync(cancellationToken))
+        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
         {
             rows.Add(read(reader));
         }
@@ -58,17 +58,17 @@ internal sealed class PostgresStore(
 
     public async Task<int> ExecuteAsync(Statement statement, CancellationToken cancellationToken = default)
     {
-        await using var connection = await connections.OpenAsync(cancellationToken);
+        await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
         await using var command = connection.CreateCommand();
         statement.BindTo(command);
-        var affected = await command.ExecuteNonQueryAsync(cancellationToken).OrForgottenBy(connection);
+        var affected = await command.ExecuteNonQueryAsync(cancellationToken).OrForgottenBy(connection).ConfigureAwait(false);
         return affected == 0 && statement.MustAffect is { } guard ? throw new GuardFailedException(guard) : affected;
     }
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older) =>
         announcer.Announce(changes, ids, older);
 
-    public static NpgsqlDataSource CreateDataSource(PostgresStoreOptions options)
+    public static NpgsqlDataSource CreateDataSource(PostgresStoreOptions options, bool forApplication = false)
     {
         var builder = new NpgsqlDataSourceBuilder(options.ConnectionString);
         var settings = builder.ConnectionStringBuilder;
@@ -99,8 +99,9 @@ internal sealed class PostgresStore(
             connection => PrepareAsync(connection)
         );
 
-        options.Prepare(builder);
-        return builder.Build();
+        options.Prepare(builder, forApplication);
+        // Its timers outlive the caller who happens to need it first.
+        return Detached.Invoke(builder.Build);
 
         async Task PrepareAsync(NpgsqlConnection connection)
         {

@@ -9,6 +9,7 @@ public sealed class PostgresStoreOptions
     /// <summary>
     /// Npgsql connection string, or <c>postgres://user:password@host:5432/name</c>. Unless it says otherwise, statements are prepared automatically and connections are not reset when they return to the
     /// pool (the store never changes session state). Behind a pooler without support for prepared statements add <c>Max Auto Prepare=0</c>.
+    /// The store ignores <c>Enlist</c>: its connections never join a transaction scope.
     /// </summary>
     public string? ConnectionString
     {
@@ -38,7 +39,9 @@ public sealed class PostgresStoreOptions
     }
 
     /// <summary>What all data sources made from these settings have in common.</summary>
-    internal void Prepare(NpgsqlDataSourceBuilder builder)
+    /// <param name="builder">Is about to build one.</param>
+    /// <param name="forApplication">Only the application uses it, so it enlists in transaction scopes if the connection string says so.</param>
+    internal void Prepare(NpgsqlDataSourceBuilder builder, bool forApplication = false)
     {
         if (PasswordFile is { } file)
         {
@@ -47,6 +50,11 @@ public sealed class PostgresStoreOptions
         }
 
         ConfigureDataSource?.Invoke(builder);
+        if (!forApplication)
+        {
+            // A connection serves many callers: the rollback of one caller's scope would undo commits that the others were told of.
+            builder.ConnectionStringBuilder.Enlist = false;
+        }
     }
 
     /// <summary>

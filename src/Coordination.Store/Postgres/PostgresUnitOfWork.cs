@@ -39,11 +39,12 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         phase.Usable();
         if (alone || phase is not UnitOfWorkPhase.Idle || held is not null)
         {
-            var rows = await QueryAsync(new Statement(read.Locked, ("id", id, ColumnKind.Uuid)), read.Read, cancellationToken);
+            var rows = await QueryAsync(new Statement(read.Locked, ("id", id, ColumnKind.Uuid)), read.Read, cancellationToken)
+                .ConfigureAwait(false);
             return rows.Count == 0 ? null : rows[0];
         }
 
-        held = await HeldRow.EnterAsync(store.Groups.Rows, read, id, cancellationToken);
+        held = await HeldRow.EnterAsync(store.Groups.Rows, read, id, cancellationToken).ConfigureAwait(false);
         if (held.Found(read) is { } left)
         {
             return left;
@@ -51,7 +52,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
 
         var request = new RowRequest<T>(read, id);
         store.Groups.Reads.Add(request);
-        return await request.Row;
+        return await request.Row.ConfigureAwait(false);
     }
 
     public void HandOn<T>(KeyedRead<T> read, Guid id, T? row)
@@ -68,7 +69,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             return known;
         }
 
-        await RunAsync<object>(null, null, cancellationToken);
+        await RunAsync<object>(null, null, cancellationToken).ConfigureAwait(false);
         return isNew!.Value;
     }
 
@@ -79,7 +80,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     )
     {
         ThrowIfDuplicate();
-        var rows = await RunAsync(statement, read, cancellationToken);
+        var rows = await RunAsync(statement, read, cancellationToken).ConfigureAwait(false);
         ThrowIfDuplicate();
         return rows;
     }
@@ -112,12 +113,12 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
 
     public async ValueTask<DbTransaction> GetTransactionAsync(CancellationToken cancellationToken = default)
     {
-        if (!await BeginAsync(cancellationToken))
+        if (!await BeginAsync(cancellationToken).ConfigureAwait(false))
         {
             ThrowIfDuplicate();
         }
 
-        await OpenAsync(cancellationToken);
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
         return transaction!;
     }
 
@@ -126,13 +127,13 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         phase.Usable();
         if (isNew == false)
         {
-            await SettleDuplicateAsync(cancellationToken);
+            await SettleDuplicateAsync(cancellationToken).ConfigureAwait(false);
             return;
         }
 
         if (phase is UnitOfWorkPhase.Idle && isNew == true && !changes.Any)
         {
-            await EndAsync(UnitOfWorkPhase.Done);
+            await EndAsync(UnitOfWorkPhase.Done).ConfigureAwait(false);
             store.Announce(changes, [], []);
             return;
         }
@@ -145,12 +146,12 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         };
         if (phase is UnitOfWorkPhase.Idle && !alone && !changes.NeedOwnTransaction)
         {
-            await CommitWithOthersAsync(member, cancellationToken);
+            await CommitWithOthersAsync(member, cancellationToken).ConfigureAwait(false);
         }
         else
         {
             ThrowIfEarly();
-            await CommitAloneAsync(member, cancellationToken);
+            await CommitAloneAsync(member, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -162,11 +163,11 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         try
         {
             var follows = inbox?.Early is CommitPlace place
-                ? await JoinAsync(request, place)
+                ? await JoinAsync(request, place).ConfigureAwait(false)
                 : held?.Behind is { } before && request.TryFollow(before);
             if (!follows)
             {
-                await AfterTheOneBeforeAsync();
+                await AfterTheOneBeforeAsync().ConfigureAwait(false);
             }
 
             held?.Offer(request);
@@ -174,26 +175,26 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             inbox?.Early?.Leave();
             if (!follows)
             {
-                await request.GatheredAsync(LongestGathering, store.Clock);
+                await request.GatheredAsync(LongestGathering, store.Clock).ConfigureAwait(false);
                 (request.IsUnhurried ? store.Groups.Unhurried : store.Groups.Commits).Add(request);
             }
 
-            await request.Done;
+            await request.Done.ConfigureAwait(false);
         }
         catch
         {
-            await EndAsync(UnitOfWorkPhase.Ended);
+            await EndAsync(UnitOfWorkPhase.Ended).ConfigureAwait(false);
             throw;
         }
 
         if (request.IsDuplicate)
         {
             isNew = false;
-            await SettleDuplicateAsync(cancellationToken);
+            await SettleDuplicateAsync(cancellationToken).ConfigureAwait(false);
             return;
         }
 
-        await CommittedAsync(member, request.NotAnnouncedBefore());
+        await CommittedAsync(member, request.NotAnnouncedBefore()).ConfigureAwait(false);
         request.IsAnnounced = true;
     }
 
@@ -202,7 +203,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     {
         if (held?.Behind is { } before && !place.IsWith(before))
         {
-            await AfterTheOneBeforeAsync();
+            await AfterTheOneBeforeAsync().ConfigureAwait(false);
         }
 
         return place.TryJoin(request) ? true : throw new GuardFailedException(PostgresGroups.NotThere);
@@ -227,7 +228,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
 
         try
         {
-            await before.Done;
+            await before.Done.ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -246,7 +247,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         isTried = true;
         try
         {
-            await OpenAsync(cancellationToken);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
             await using var batch = new NpgsqlBatch(connection, transaction);
             commit = new PostgresCommit(
                 batch,
@@ -256,33 +257,33 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             );
             commit.Write(store.Options.Grace);
             Failpoint.Hit(Failpoints.BeforeCommit);
-            await commit.RunAsync(commits: true, cancellationToken);
+            await commit.RunAsync(commits: true, cancellationToken).ConfigureAwait(false);
         }
         catch (PostgresException error) when (commit?.IsDuplicate(error) == true)
         {
             isNew = false;
-            await SettleDuplicateAsync(cancellationToken);
+            await SettleDuplicateAsync(cancellationToken).ConfigureAwait(false);
             return;
         }
         catch (PostgresException error) when (commit?.FailedGuard(error) is not null)
         {
-            await RollBackAsync();
+            await RollBackAsync().ConfigureAwait(false);
             throw new GuardFailedException(commit.FailedGuard(error)!);
         }
         catch
         {
             // Also when the outcome is unknown: nothing goes to the relay, the rows are found by the sweep if they exist.
-            await RollBackAsync();
+            await RollBackAsync().ConfigureAwait(false);
             throw;
         }
 
-        await CommittedAsync(member, []);
+        await CommittedAsync(member, []).ConfigureAwait(false);
     }
 
     private async Task CommittedAsync(CommitMember member, IReadOnlyList<long> before)
     {
         isNew = true;
-        await EndAsync(UnitOfWorkPhase.Done);
+        await EndAsync(UnitOfWorkPhase.Done).ConfigureAwait(false);
         store.Announce(changes, member.Ids, before.Count == 0 ? member.Older : [.. member.Older, .. before]);
     }
 
@@ -290,7 +291,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     {
         if (phase is UnitOfWorkPhase.Idle or UnitOfWorkPhase.Open)
         {
-            await RollBackAsync();
+            await RollBackAsync().ConfigureAwait(false);
         }
     }
 
@@ -300,7 +301,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         phase.Usable();
         try
         {
-            await OpenAsync(cancellationToken);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
             await using var batch = new NpgsqlBatch(connection, transaction);
             var insertsInbox = isNew is null;
             if (insertsInbox)
@@ -313,26 +314,29 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
                 batch.BatchCommands.Add(query.ToBatchCommand());
             }
 
-            await using var reader = await batch.ExecuteReaderAsync(cancellationToken).OrForgottenBy(batch.Connection!);
+            await using var reader = await batch
+                .ExecuteReaderAsync(cancellationToken)
+                .OrForgottenBy(batch.Connection!)
+                .ConfigureAwait(false);
             if (insertsInbox)
             {
-                isNew = await reader.ReadAsync(cancellationToken);
-                await reader.NextResultAsync(cancellationToken);
+                isNew = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+                await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
             }
 
             var rows = new List<T>();
-            while (read is not null && await reader.ReadAsync(cancellationToken))
+            while (read is not null && await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
             {
                 rows.Add(read(reader));
             }
 
-            while (await reader.NextResultAsync(cancellationToken)) { }
+            while (await reader.NextResultAsync(cancellationToken).ConfigureAwait(false)) { }
 
             return rows;
         }
         catch
         {
-            await RollBackAsync();
+            await RollBackAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -346,29 +350,29 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         }
 
         ThrowIfEarly();
-        await AfterTheOneBeforeAsync();
-        if (!await store.OwnTransactions.WaitAsync(LongestWait, cancellationToken))
+        await AfterTheOneBeforeAsync().ConfigureAwait(false);
+        if (!await store.OwnTransactions.WaitAsync(LongestWait, cancellationToken).ConfigureAwait(false))
         {
             throw new TimeoutException($"No connection was free for a transaction of its own within {LongestWait.TotalSeconds:F0} s.");
         }
 
         permitted = true;
-        connection = await store.Connections.OpenAsync(cancellationToken);
-        transaction = await connection.BeginTransactionAsync(cancellationToken);
+        connection = await store.Connections.OpenAsync(cancellationToken).ConfigureAwait(false);
+        transaction = await connection.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
         phase = UnitOfWorkPhase.Open;
     }
 
     private async Task SettleDuplicateAsync(CancellationToken cancellationToken)
     {
-        await RollBackAsync();
+        await RollBackAsync().ConfigureAwait(false);
         if (Settlement.Of(Dialect, inbox) is { } settlement)
         {
-            await store.ExecuteAsync(settlement, cancellationToken);
+            await store.ExecuteAsync(settlement, cancellationToken).ConfigureAwait(false);
         }
 
         if (inbox?.HandedOver is { } row)
         {
-            await store.ExecuteAsync(HandOver.Delete(Dialect, row), cancellationToken);
+            await store.ExecuteAsync(HandOver.Delete(Dialect, row), cancellationToken).ConfigureAwait(false);
         }
 
         phase = UnitOfWorkPhase.Done;
@@ -380,7 +384,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         {
             if (transaction is not null && connection is { State: System.Data.ConnectionState.Open })
             {
-                await transaction.RollbackAsync(CancellationToken.None);
+                await transaction.RollbackAsync(CancellationToken.None).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (error is NpgsqlException or InvalidOperationException or IOException)
@@ -388,7 +392,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             // The connection is lost, or the transaction ended with the error; the pool discards what is broken and resets the rest.
         }
 
-        await EndAsync(UnitOfWorkPhase.Ended);
+        await EndAsync(UnitOfWorkPhase.Ended).ConfigureAwait(false);
     }
 
     private async Task EndAsync(UnitOfWorkPhase end)
@@ -400,12 +404,12 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         {
             if (ended is not null)
             {
-                await ended.DisposeAsync();
+                await ended.DisposeAsync().ConfigureAwait(false);
             }
 
             if (used is not null)
             {
-                await used.DisposeAsync();
+                await used.DisposeAsync().ConfigureAwait(false);
             }
         }
         finally

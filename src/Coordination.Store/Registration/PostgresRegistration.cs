@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Npgsql;
 
 namespace Coordination.Persistence;
 
@@ -11,18 +12,29 @@ internal static class PostgresRegistration
         services.AddStore();
         services.AddOptions<PostgresStoreOptions>().Configure(configure).ValidateOnStart();
         services.AddSingleton<IValidateOptions<PostgresStoreOptions>, PostgresStoreOptionsValidation>();
+        // Applications resolve this one for their own statements, which must go on enlisting in their scopes. The store has another.
+        var offered = ServiceDescriptor.Singleton(provider => PostgresStore.CreateDataSource(OptionsOf(provider), forApplication: true));
+        services.Add(offered);
         services.AddSingleton(provider =>
-            PostgresStore.CreateDataSource(provider.GetRequiredService<IOptions<PostgresStoreOptions>>().Value)
+            services.LastOrDefault(service => service.ServiceType == typeof(NpgsqlDataSource) && !service.IsKeyedService) == offered
+                ? new StoreDataSource(PostgresStore.CreateDataSource(OptionsOf(provider)), isOwn: true)
+                : new StoreDataSource(provider.GetRequiredService<NpgsqlDataSource>(), isOwn: false)
         );
-        services.AddSingleton<StoreDatabase, PostgresDatabase>();
+        services.AddSingleton<StoreDatabase>(provider => new PostgresDatabase(
+            provider.GetRequiredService<StoreDataSource>().Pool,
+            provider.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton<IUnitOfWorkFactory>(provider => new PostgresStore(
-            new PostgresConnections(provider.GetRequiredService<Npgsql.NpgsqlDataSource>()),
-            provider.GetRequiredService<IOptions<PostgresStoreOptions>>().Value,
+            new PostgresConnections(provider.GetRequiredService<StoreDataSource>().Pool),
+            OptionsOf(provider),
             provider.GetRequiredService<CommitAnnouncer>(),
             provider.GetService<IEarlyHandOver>,
             provider.GetRequiredService<TimeProvider>()
         ));
-        services.AddSingleton(provider => provider.GetRequiredService<IOptions<PostgresStoreOptions>>().Value.Retention);
+        services.AddSingleton(provider => OptionsOf(provider).Retention);
         return services;
     }
+
+    private static PostgresStoreOptions OptionsOf(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptions<PostgresStoreOptions>>().Value;
 }

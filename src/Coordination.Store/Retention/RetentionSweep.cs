@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Persistence;
@@ -12,7 +11,7 @@ internal sealed partial class RetentionSweep(
     RetentionOptions options,
     TimeProvider time,
     ILogger<RetentionSweep> logger
-) : BackgroundService
+) : DetachedService
 {
     /// <summary>Removes all that is past its time; returns the number of rows.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken) =>

@@ -24,10 +24,14 @@ public sealed class SchemaMigrator
     /// Applies what is missing, module by module in the order of registration. Several processes may call it at once: one works, the others wait and
     /// find nothing to do. <paramref name="progress"/> hears of each migration before it runs.
     /// </summary>
-    public async Task MigrateAsync(IProgress<SchemaStep>? progress = null, CancellationToken cancellationToken = default)
+    /// <remarks>The migrations are no part of a transaction scope around this call.</remarks>
+    public Task MigrateAsync(IProgress<SchemaStep>? progress = null, CancellationToken cancellationToken = default) =>
+        Detached.Run(() => ApplyAsync(progress, cancellationToken));
+
+    private async Task ApplyAsync(IProgress<SchemaStep>? progress, CancellationToken cancellationToken)
     {
         // Nearly every start finds nothing to do, and then needs no model: building them takes longer than the rest of it.
-        if ((await PendingAsync(cancellationToken)).Count == 0)
+        if ((await FindPendingAsync(cancellationToken)).Count == 0)
         {
             return;
         }
@@ -63,7 +67,10 @@ public sealed class SchemaMigrator
     }
 
     /// <summary>The migrations this program knows and the database lacks, in order; empty when it may start.</summary>
-    public async Task<IReadOnlyList<SchemaStep>> PendingAsync(CancellationToken cancellationToken = default)
+    public Task<IReadOnlyList<SchemaStep>> PendingAsync(CancellationToken cancellationToken = default) =>
+        Detached.Run(() => FindPendingAsync(cancellationToken));
+
+    private async Task<IReadOnlyList<SchemaStep>> FindPendingAsync(CancellationToken cancellationToken)
     {
         var pending = new List<SchemaStep>();
         foreach (var module in modules)

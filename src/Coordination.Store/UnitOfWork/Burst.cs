@@ -18,7 +18,7 @@ internal sealed class Burst
     {
         this.gatherers = gatherers;
         this.clock = clock;
-        watch = clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
     }
 
     /// <summary>Returns when every piece was started, or when another thread has taken over what is behind a blocking one.</summary>

@@ -32,7 +32,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
             running++;
         }
 
-        _ = RunLaneAsync();
+        StartLane();
     }
 
     /// <summary>Until <see cref="Release"/> items are only collected: their senders are known to come in one burst.</summary>
@@ -59,7 +59,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
 
         for (; start > 0; start--)
         {
-            _ = RunLaneAsync();
+            StartLane();
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
             running++;
         }
 
-        _ = RunLaneAsync();
+        StartLane();
     }
 
     public void TakeBack()
@@ -87,6 +87,9 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
             lent--;
         }
     }
+
+    // A lane goes on with the items of other callers.
+    private void StartLane() => _ = Detached.Invoke(RunLaneAsync);
 
     private async Task RunLaneAsync()
     {

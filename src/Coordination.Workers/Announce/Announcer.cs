@@ -1,6 +1,5 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -15,7 +14,7 @@ internal sealed class Announcer(
     WorkerOptions options,
     TimeProvider time,
     ILogger<Announcer> logger
-) : BackgroundService
+) : DetachedService
 {
     private const int MostDoublings = 4;
 

@@ -54,8 +54,7 @@ internal sealed class AttemptRunner(
         }
 
         // The trace and everything else ambient of the caller ends with the delivery; the attempt has its own.
-        using var flow = ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow();
-        attempt.Completion = Task.Run(() => RunAsync(attempt));
+        attempt.Completion = Detached.Run(() => RunAsync(attempt));
     }
 
     private async Task RunAsync(Attempt attempt)

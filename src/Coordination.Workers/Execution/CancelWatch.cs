@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Hosting;
+using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -13,7 +13,7 @@ internal sealed class CancelWatch(
     LeftEffects left,
     TimeProvider time,
     ILogger<CancelWatch> logger
-) : BackgroundService
+) : DetachedService
 {
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(5);

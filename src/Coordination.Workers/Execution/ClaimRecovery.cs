@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Hosting;
+using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -21,7 +21,7 @@ internal sealed class ClaimRecovery(
     TimeProvider time,
     Func<double> jitter,
     ILogger<ClaimRecovery> logger
-) : BackgroundService
+) : DetachedService
 {
     private const int CleanBatch = 1_000;
     private const int MostDoublings = 4;

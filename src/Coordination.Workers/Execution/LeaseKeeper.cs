@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Hosting;
+using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -14,7 +14,7 @@ internal sealed class LeaseKeeper(
     WorkerOptions options,
     TimeProvider time,
     ILogger<LeaseKeeper> logger
-) : BackgroundService
+) : DetachedService
 {
     private long? failingSince;
 
