@@ -1,4 +1,6 @@
+using System.Data;
 using System.Data.Common;
+using Microsoft.Data.Sqlite;
 
 namespace Coordination.Persistence;
 
@@ -9,8 +11,9 @@ internal sealed class SqliteStore(
     SqliteReaders readers,
     CommitAnnouncer announcer,
     TimeProvider clock
-) : IUnitOfWorkFactory
+) : IUnitOfWorkFactory, IJoinsTransactions
 {
+    private static readonly Statement MainFile = new("SELECT file FROM pragma_database_list WHERE name = 'main'");
     private readonly Burst burst = new([], clock);
 
     public SqliteStoreOptions Options => options;
@@ -74,6 +77,30 @@ internal sealed class SqliteStore(
         await writer.CommitAsync().ConfigureAwait(false);
         return affected;
     }
+
+    public Task<ICallerTransaction> JoinAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        var sqlite = connection as SqliteConnection ?? throw TransactionRefusal.OtherProvider(connection, "Microsoft.Data.Sqlite");
+        if (sqlite.State is not ConnectionState.Open)
+        {
+            throw TransactionRefusal.NotOpen();
+        }
+
+        return IsOurFile(sqlite.DataSource)
+            ? Task.FromResult<ICallerTransaction>(new SqliteCallerTransaction(sqlite))
+            : throw TransactionRefusal.OtherDatabase(sqlite.DataSource is { Length: > 0 } file ? file : "in memory", options.Path!);
+    }
+
+    // SQLite names the file of an open connection by its full path, with links resolved.
+    private bool IsOurFile(string file) =>
+        file == Path.GetFullPath(options.Path!)
+        || (
+            File.Exists(options.Path)
+            && file.Equals(
+                readers.Query(MainFile, row => row.GetString(0))[0],
+                OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase
+            )
+        );
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older) =>
         announcer.Announce(changes, ids, older);

@@ -14,6 +14,8 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.JournalLine))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.Plan))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.PlanBuilder))]
+#pragma warning disable RS0026 // As at RunClient.SubmitInTransactionAsync: no call is ambiguous.
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.RunClient))]
+#pragma warning restore RS0026
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.RunInfo))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.SubmitOptions))]

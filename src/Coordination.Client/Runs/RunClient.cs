@@ -1,6 +1,8 @@
+using System.Data.Common;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Microsoft.EntityFrameworkCore;
 
 namespace Coordination.Workers;
 
@@ -33,6 +35,7 @@ public sealed class RunClient
     /// Stores the submission. It leaves for the run service after the commit; where this process has no bus, the host finds it in the outbox.
     /// Whether the plan is accepted shows in <see cref="WaitAsync"/> or <see cref="GetAsync"/>.
     /// </summary>
+    /// <remarks>The submission commits by itself, also inside a <c>TransactionScope</c>. <c>SubmitInTransactionAsync</c> makes it part of your transaction.</remarks>
     /// <returns>The run's id.</returns>
     /// <exception cref="ArgumentException">The plan cannot run, or its inputs have more than 8 MB together.</exception>
     /// <exception cref="InvalidOperationException">
@@ -43,6 +46,79 @@ public sealed class RunClient
         ArgumentNullException.ThrowIfNull(plan);
         return await submissions.SubmitAsync(plan, options, cancellationToken);
     }
+
+#pragma warning disable RS0026 // The first parameters are required and of unrelated types, so no call is ambiguous.
+    /// <summary>
+    /// Stores the submission in the application's transaction on the store's database: the run begins after the application commits, and never if it rolls back. This method
+    /// does neither, and when it throws the transaction is as it was.
+    /// </summary>
+    /// <param name="transaction">An open transaction of Npgsql or Microsoft.Data.Sqlite.</param>
+    /// <param name="plan">What to run.</param>
+    /// <param name="options">As for <see cref="SubmitAsync"/>.</param>
+    /// <param name="cancellationToken">Is checked between statements. Interrupting one could break the application's connection.</param>
+    /// <returns>The run's id. Wait for the run, or cancel it, only after the commit.</returns>
+    /// <exception cref="ArgumentException">The plan cannot run, or its inputs have more than 8 MB together.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The transaction has ended or failed, is read-only, or belongs to another database or provider; a run of that id was submitted with another plan; or the database is
+    /// not set up.
+    /// </exception>
+    public async Task<Guid> SubmitInTransactionAsync(
+        DbTransaction transaction,
+        RunPlan plan,
+        SubmitOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        DbConnection connection;
+        try
+        {
+            connection = transaction.Connection ?? throw TransactionRefusal.NotOpen();
+        }
+        catch (ObjectDisposedException disposed)
+        {
+            throw TransactionRefusal.NotOpen(disposed);
+        }
+
+        return await SubmitInTransactionAsync(connection, plan, options, cancellationToken);
+    }
+
+    /// <summary>Stores the submission in the transaction that is open on this connection, for example that of the <c>TransactionScope</c> in which it was opened.</summary>
+    /// <inheritdoc cref="SubmitInTransactionAsync(DbTransaction, RunPlan, SubmitOptions, CancellationToken)"/>
+    public async Task<Guid> SubmitInTransactionAsync(
+        DbConnection connection,
+        RunPlan plan,
+        SubmitOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(connection);
+        ArgumentNullException.ThrowIfNull(plan);
+        return await submissions.SubmitInAsync(connection, plan, options, cancellationToken);
+    }
+
+    /// <summary>Stores the submission in the current transaction of an EF Core context, or in the <c>TransactionScope</c> around it. It does not save the context's changes.</summary>
+    /// <inheritdoc cref="SubmitInTransactionAsync(DbTransaction, RunPlan, SubmitOptions, CancellationToken)"/>
+    public async Task<Guid> SubmitInTransactionAsync(
+        DbContext context,
+        RunPlan plan,
+        SubmitOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        // In a scope EF Core closes its connection between statements. Opening it enlists it again.
+        await context.Database.OpenConnectionAsync(cancellationToken);
+        try
+        {
+            return await SubmitInTransactionAsync(context.Database.GetDbConnection(), plan, options, cancellationToken);
+        }
+        finally
+        {
+            await context.Database.CloseConnectionAsync();
+        }
+    }
+#pragma warning restore RS0026
 
     /// <summary>Asks to stop a run; with <paramref name="force"/> without waiting for running agents.</summary>
     public async Task CancelAsync(

@@ -77,20 +77,23 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     }
 
     /// <summary>What became of earlier submissions of this run: the hash of the plan it runs, and when one was refused last.</summary>
-    public async Task<(string? PlanHash, DateTimeOffset? RefusedAt)> EarlierAsync(Guid runId, CancellationToken cancellationToken)
+    public async Task<(string? PlanHash, DateTimeOffset? RefusedAt)> EarlierAsync(
+        Guid runId,
+        CancellationToken cancellationToken,
+        ICallerTransaction? within = null
+    )
     {
+        var query = new Statement(
+            $"""
+            SELECT plan_hash, NULL FROM {runs} WHERE run_id = @run
+            UNION ALL SELECT NULL, max(at) FROM {rejections} WHERE run_id = @run
+            """,
+            ("run", runId, ColumnKind.Uuid)
+        );
+        (string? Hash, DateTimeOffset? RefusedAt) ReadEarlier(DbDataReader row) =>
+            (Text(row, 0), row.IsDBNull(1) ? null : sql.ReadTime(row, 1));
         var rows = await IfHostedAsync(async () =>
-            await units.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT plan_hash, NULL FROM {runs} WHERE run_id = @run
-                    UNION ALL SELECT NULL, max(at) FROM {rejections} WHERE run_id = @run
-                    """,
-                    ("run", runId, ColumnKind.Uuid)
-                ),
-                row => (Hash: Text(row, 0), RefusedAt: row.IsDBNull(1) ? (DateTimeOffset?)null : sql.ReadTime(row, 1)),
-                cancellationToken
-            )
+            await (within?.QueryAsync(query, ReadEarlier, cancellationToken) ?? units.QueryAsync(query, ReadEarlier, cancellationToken))
         );
         return (rows?.FirstOrDefault(row => row.Hash is not null).Hash, rows?.FirstOrDefault(row => row.RefusedAt is not null).RefusedAt);
     }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Reflection;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -19,6 +20,58 @@ internal sealed class RunSubmissions(
 
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options, CancellationToken cancellationToken)
     {
+        var (submission, envelope) = Prepare(plan, options);
+        if (options?.RunId is not null)
+        {
+            await LookForEarlierAsync(submission.Message, within: null, cancellationToken);
+        }
+
+        await StoreAsync(submission, envelope, cancellationToken);
+        return submission.Message.RunId;
+    }
+
+    /// <summary>The same in the transaction that is open on the application's connection.</summary>
+    public async Task<Guid> SubmitInAsync(
+        DbConnection connection,
+        RunPlan plan,
+        SubmitOptions? options,
+        CancellationToken cancellationToken
+    )
+    {
+        var (submission, envelope) = Prepare(plan, options);
+        var run = submission.Message;
+        if (ContractReader.Check(run) is [var problem, ..])
+        {
+            throw new ArgumentException(problem.Message, nameof(options));
+        }
+
+        var message = ContractOutgoing.To(Wire.RunsEndpoint, run, envelope);
+        var store =
+            units as IJoinsTransactions ?? throw new NotSupportedException("This store cannot write in a transaction of the application.");
+        try
+        {
+            var transaction = await store.JoinAsync(connection, cancellationToken);
+            if (options?.RunId is not null)
+            {
+                await LookForEarlierAsync(run, transaction, cancellationToken);
+            }
+
+            await transaction.WriteAsync(
+                BodyStore.Insertions(units.Dialect, run.RunId, submission.Bodies, isPayload: true),
+                message,
+                cancellationToken
+            );
+        }
+        catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)
+        {
+            throw new InvalidOperationException($"Nothing was submitted: {fault}.", error);
+        }
+
+        return run.RunId;
+    }
+
+    private (LightSubmission Submission, Envelope Envelope) Prepare(RunPlan plan, SubmitOptions? options)
+    {
         Check(plan);
         var runId = options?.RunId ?? Guid.CreateVersion7();
         var (step, tenant) = (CurrentStep.Value, CurrentStep.TenantOf(options?.Tenant));
@@ -39,13 +92,7 @@ internal sealed class RunSubmissions(
             CausationId = step?.Cause.MessageId,
             Deadline = options?.Deadline,
         };
-        if (options?.RunId is not null)
-        {
-            await LookForEarlierAsync(runId, submission.Message.Plan, cancellationToken);
-        }
-
-        await StoreAsync(submission, envelope, cancellationToken);
-        return runId;
+        return (submission, envelope);
     }
 
     /// <summary>Submits a run that a step calls, if it was not submitted before.</summary>
@@ -115,10 +162,11 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>The host refuses another plan, too, but the run that is there would look like the one asked for.</summary>
-    private async Task LookForEarlierAsync(Guid runId, RunPlan plan, CancellationToken cancellationToken)
+    private async Task LookForEarlierAsync(SubmitRun run, ICallerTransaction? within, CancellationToken cancellationToken)
     {
-        var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken);
-        if (hash is not null && hash != PlanHash.Of(plan))
+        var runId = run.RunId;
+        var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken, within);
+        if (hash is not null && hash != PlanHash.Of(run.Plan))
         {
             throw new InvalidOperationException($"Run {runId} was submitted before with another plan; take a new id for new work.");
         }

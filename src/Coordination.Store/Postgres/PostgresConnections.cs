@@ -17,6 +17,8 @@ internal sealed class PostgresConnections(NpgsqlDataSource pool)
 
     private SemaphoreSlim Opening { get; } = new(AtOnce);
 
+    public string ConnectionString => pool.ConnectionString;
+
     /// <summary>So many the pool has.</summary>
     public int Most { get; } = new NpgsqlConnectionStringBuilder(pool.ConnectionString).MaxPoolSize;
 

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Npgsql;
 
@@ -10,10 +11,11 @@ internal sealed class PostgresStore(
     CommitAnnouncer announcer,
     Func<IEarlyHandOver?> early,
     TimeProvider clock
-) : IUnitOfWorkFactory
+) : IUnitOfWorkFactory, IJoinsTransactions
 {
     // Asked for late: the endpoints themselves are built on the store.
     private readonly Lazy<IEarlyHandOver?> early = new(early);
+    private SameDatabase? sameDatabase;
 
     public PostgresConnections Connections => connections;
 
@@ -63,6 +65,20 @@ internal sealed class PostgresStore(
         statement.BindTo(command);
         var affected = await command.ExecuteNonQueryAsync(cancellationToken).OrForgottenBy(connection).ConfigureAwait(false);
         return affected == 0 && statement.MustAffect is { } guard ? throw new GuardFailedException(guard) : affected;
+    }
+
+    public async Task<ICallerTransaction> JoinAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        var postgres = connection as NpgsqlConnection ?? throw TransactionRefusal.OtherProvider(connection, "Npgsql");
+        if (postgres.State is ConnectionState.Closed or ConnectionState.Broken)
+        {
+            throw TransactionRefusal.NotOpen();
+        }
+
+        var transaction = new PostgresCallerTransaction(postgres);
+        sameDatabase ??= new SameDatabase(this, connections.ConnectionString);
+        await sameDatabase.CheckAsync(postgres, transaction, cancellationToken).ConfigureAwait(false);
+        return transaction;
     }
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older) =>

@@ -8,8 +8,19 @@ namespace Coordination.Persistence;
 /// </summary>
 internal sealed class SchemaAtStart(SchemaMigrator migrator, IUnitOfWorkFactory units) : IHostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken) =>
-        units.Dialect.IsEmbedded ? migrator.MigrateAsync(progress: null, cancellationToken) : Task.CompletedTask;
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        if (!units.Dialect.IsEmbedded)
+        {
+            return;
+        }
+
+        await migrator.MigrateAsync(progress: null, cancellationToken).ConfigureAwait(false);
+
+        // The writer puts a new file into WAL mode. Before that, a transaction of the application on the file would lock out the store's readers.
+        await using var first = units.Create();
+        await first.GetTransactionAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -1,0 +1,49 @@
+using System.Data.Common;
+using Npgsql;
+
+namespace Coordination.Persistence;
+
+/// <summary>Checks that a connection of the application leads to the store's database. Their addresses may differ: one may go through a pooler.</summary>
+internal sealed class SameDatabase(IUnitOfWorkFactory store, string connectionString)
+{
+    // The start time tells a server from its standbys and copies, and every role may read it.
+    private static readonly Statement Identify = new(
+        "SELECT pg_catalog.current_database() || '@' || CAST(extract(epoch FROM pg_catalog.pg_postmaster_start_time()) AS text)"
+    );
+
+    private readonly string address = AddressOf(connectionString);
+    private volatile string? identity;
+
+    /// <exception cref="InvalidOperationException">It leads to another one.</exception>
+    public async Task CheckAsync(NpgsqlConnection connection, ICallerTransaction transaction, CancellationToken cancellationToken)
+    {
+        // The usual case takes no second connection, for which callers that hold all of a pool would wait in vain.
+        var other = AddressOf(connection.ConnectionString);
+        if (other == address)
+        {
+            return;
+        }
+
+        var theirs = (await transaction.QueryAsync(Identify, Read, cancellationToken).ConfigureAwait(false))[0];
+        if (theirs == identity)
+        {
+            return;
+        }
+
+        // Not known yet, or the server has restarted.
+        var ours = (await store.QueryAsync(Identify, Read, cancellationToken).ConfigureAwait(false))[0];
+        identity = ours;
+        if (theirs != ours)
+        {
+            throw TransactionRefusal.OtherDatabase(other, address);
+        }
+    }
+
+    private static string Read(DbDataReader row) => row.GetString(0);
+
+    private static string AddressOf(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString);
+        return $"{settings.Database ?? settings.Username} on {settings.Host}, port {settings.Port}";
+    }
+}
