@@ -145,7 +145,7 @@ internal static partial class WorkerLog
         this ILogger logger,
         Exception exception,
         string tool,
-        string scope,
+        LoggedScope scope,
         int call,
         string code,
         string? detail,
@@ -157,7 +157,7 @@ internal static partial class WorkerLog
         this ILogger logger,
         Exception exception,
         string tool,
-        string scope,
+        LoggedScope scope,
         int calls,
         string code,
         string? detail
@@ -168,10 +168,10 @@ internal static partial class WorkerLog
         LogLevel.Warning,
         "Effect {Tool} ({Scope}) is in doubt: a person has to say whether it happened (question {QuestionId})"
     )]
-    public static partial void EffectInDoubt(this ILogger logger, string tool, string scope, string questionId);
+    public static partial void EffectInDoubt(this ILogger logger, string tool, LoggedScope scope, string questionId);
 
     [LoggerMessage(3026, LogLevel.Information, "Effect {Tool} ({Scope}) succeeded after {Calls} calls (degraded)")]
-    public static partial void EffectDegraded(this ILogger logger, string tool, string scope, int calls);
+    public static partial void EffectDegraded(this ILogger logger, string tool, LoggedScope scope, int calls);
 
     [LoggerMessage(3027, LogLevel.Warning, "The retry budget of backend {Backend} could not be asked; nothing is retried until it can")]
     public static partial void RetryBudgetUnknown(this ILogger logger, Exception exception, string backend);
@@ -193,7 +193,7 @@ internal static partial class WorkerLog
     );
 
     [LoggerMessage(3029, LogLevel.Debug, "Effect {Tool} ({Scope}) was done before: its first result is returned without a call (replayed)")]
-    public static partial void EffectReplayed(this ILogger logger, string tool, string scope);
+    public static partial void EffectReplayed(this ILogger logger, string tool, LoggedScope scope);
 
     [LoggerMessage(
         3030,
@@ -221,4 +221,12 @@ internal static partial class WorkerLog
         "Effect {Tool} of step {StepId} of run {RunId} was done, and its result of {Bytes} bytes could not be stored: the journal has it without"
     )]
     public static partial void ResultNotKept(this ILogger logger, Exception exception, string? tool, string stepId, Guid runId, int bytes);
+}
+
+/// <summary>The scope of an effect in a log message. Model calls and tools without a scope have an empty one.</summary>
+internal readonly record struct LoggedScope(string Value)
+{
+    public static implicit operator LoggedScope(string value) => new(value);
+
+    public override string ToString() => Value.Length == 0 ? "no scope" : Value;
 }
