@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Coordination.Testing;
 
 namespace Coordination.Packages.Tests;
@@ -16,6 +17,18 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
     }
 
     [Fact]
+    public async Task Begin_with_one_that_also_runs_as_a_file_based_app() =>
+        (await folder.RunAsFileAsync("docs/start.md")).ShouldContain("""completed: {"text":"Welcome, Ada."}""");
+
+    [Theory]
+    [InlineData("System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported")]
+    [InlineData("System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault")]
+    public async Task Say_what_to_set_when_they_are_built_without(string feature) =>
+        (await Should.ThrowAsync<InvalidOperationException>(folder.RunWithoutAsync("docs/start.md", feature))).Message.ShouldContain(
+            "Set PublishAot and PublishTrimmed to false"
+        );
+
+    [Fact]
     public void Are_built() => folder.Pages.ShouldContain("docs/ballots-start.md");
 
     /// <summary>All of them side by side: one build takes less than one for each.</summary>
@@ -23,6 +36,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
     {
         private const string Client = "src/Coordination.Client/README.md";
         private readonly Outside outside = new(feed);
+        private readonly string version = feed.Version;
 
         public IReadOnlyList<string> Pages { get; } =
         [.. ManualBlock.All.Concat(ManualBlock.Of(Client)).Where(block => block.IsProgram).Select(block => block.Page)];
@@ -44,6 +58,31 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
 
         public Task<string> RunAsync(string page) =>
             outside.RunAsync(Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net10.0", NameOf(page)));
+
+        public Task<string> RunAsFileAsync(string page)
+        {
+            var program = ManualBlock.Of(page).Single(block => block.IsProgram).Text;
+            var file = outside.Write(
+                "app.cs",
+                $"#:package Coordination.Sagas@{version}\n#:package Coordination.Workers@{version}\n{program}"
+            );
+            return outside.RunAsync("dotnet", "run", "--artifacts-path", Path.Combine(outside.Folder, "app"), "--file", file);
+        }
+
+        /// <summary>Runs a program with a feature switch of the runtime turned off.</summary>
+        public Task<string> RunWithoutAsync(string page, string feature)
+        {
+            var built = Path.Combine(outside.Folder, NameOf(page), "bin", "Debug", "net10.0", NameOf(page));
+            var settings = JsonNode.Parse(File.ReadAllText($"{built}.runtimeconfig.json"))!;
+            settings["runtimeOptions"]!["configProperties"] = new JsonObject { [feature] = false };
+            return outside.RunAsync(
+                "dotnet",
+                "exec",
+                "--runtimeconfig",
+                outside.Write("without.json", settings.ToJsonString()),
+                $"{built}.dll"
+            );
+        }
 
         public ValueTask DisposeAsync()
         {

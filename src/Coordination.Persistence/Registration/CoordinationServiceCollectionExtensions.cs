@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Coordination.Persistence;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -11,10 +13,11 @@ public static class CoordinationServiceCollectionExtensions
     /// Adds the backbone: a transport (<c>UseRabbitMq</c> or <c>UseInMemory</c>), a store (<c>UsePostgres</c> or <c>UseSqlite</c>), and the
     /// parts this process hosts. Agents are added with <c>AddAgent</c>, before or after.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Transport or store is missing, or they do not go together.</exception>
+    /// <exception cref="InvalidOperationException">Transport or store is missing, they do not go together, or the program is built without reflection.</exception>
     public static IServiceCollection AddCoordination(this IServiceCollection services, Action<CoordinationBuilder> configure)
     {
         Failpoint.RefuseInProduction();
+        RequireReflection();
         var builder = new CoordinationBuilder(services);
         configure(builder);
         builder.Check();
@@ -106,6 +109,20 @@ public static class CoordinationServiceCollectionExtensions
         });
         builder.Store = "SQLite";
         return builder;
+    }
+
+    // MassTransit generates code, and agents' values are serialized by reflection.
+    private static void RequireReflection()
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported || !JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            throw new InvalidOperationException(
+                "Coordination needs dynamic code and reflection-based JSON, and this program is built without "
+                    + (RuntimeFeature.IsDynamicCodeSupported ? "reflection-based JSON" : "dynamic code")
+                    + ". Set PublishAot and PublishTrimmed to false (in a file-based app: `#:property PublishAot=false`), "
+                    + "and set neither DynamicCodeSupport nor JsonSerializerIsReflectionEnabledByDefault to false."
+            );
+        }
     }
 
     // Endpoints are ours: messages are handed over inside the process.
