@@ -1,5 +1,6 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Workers;
 using MassTransit;
 using Microsoft.AspNetCore.Builder;
@@ -53,6 +54,13 @@ internal static class Code_of_the_manual
             return id;
         }
 
+        public static async Task<RunInfo> CancelAsync(RunClient runs, Guid id)
+        {
+            await runs.CancelAsync(id, requestedBy: "ana", note: "ordered by mistake");
+            var ended = await runs.WaitAsync(id, TimeSpan.FromMinutes(1));
+            return ended;
+        }
+
         public static async Task ActAsync(Purchase order, Bank bank, AgentContext context)
         {
             await context.Effect(Refund, new { order = order.Id }, (key, token) => bank.RefundAsync(key, order, token));
@@ -63,6 +71,27 @@ internal static class Code_of_the_manual
 
     internal static class Consensus
     {
+        public static void Hosted(HostApplicationBuilder builder) =>
+            builder.Services.AddCoordination(c =>
+                c.UseInMemory()
+                    .UseSqlite("refunds.db")
+                    .AddRuns()
+                    .AddConsensus(consensus =>
+                    {
+                        consensus.Voters.Add(new VoterProfile { Name = "refund-desk", Family = "alpha" });
+                        consensus.Voters.Add(new VoterProfile { Name = "goodwill", Family = "alpha" });
+                        consensus.Voters.Add(
+                            new VoterProfile
+                            {
+                                Name = "fraud-desk",
+                                Family = "beta",
+                                ExpertDomains = ["fraud"],
+                            }
+                        );
+                        consensus.Policies.Add(new BallotPolicy { Name = "refund", Voters = ["refund-desk", "goodwill", "fraud-desk"] });
+                    })
+            );
+
         public static PlanBuilder Asked() =>
             Plan.Named("refund")
                 .Step(
