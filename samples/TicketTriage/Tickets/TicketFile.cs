@@ -9,36 +9,35 @@ public sealed record BadLine(int Number, string Fault);
 /// <summary>What a ticket file holds: its good lines, and why the others are none.</summary>
 public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<BadLine> BadLines)
 {
-    /// <summary>Longest line in bytes; a longer one is reported and skipped without being read into memory.</summary>
+    /// <summary>The most bytes that one ticket may take; a longer one is reported and skipped.</summary>
     public const int MaxLineBytes = 64 * 1024;
 
-    /// <summary>Reads JSON Lines: LF or CRLF, UTF-8 with or without its mark, UTF-16 with it. Empty lines are passed over.</summary>
+    /// <summary>Reads JSON Lines or a JSON array: LF, CRLF or CR; UTF-8 with or without a byte order mark, UTF-16 with one.</summary>
     /// <param name="dataSet">Put before the ids of tickets and behind those of orders, so that two files may use the same ones; null: nothing.</param>
     public static async Task<TicketFile> ReadAsync(Stream stream, string? dataSet, CancellationToken cancellationToken)
     {
         var tickets = new List<Ticket>();
         var badLines = new List<BadLine>();
         var firstLineOf = new Dictionary<string, int>(StringComparer.Ordinal);
-        var number = 0;
-        await foreach (var line in LinesAsync(InUtf8(stream), cancellationToken))
+        using var content = new MemoryStream();
+        await stream.CopyToAsync(content, cancellationToken);
+        foreach (var record in TicketRecords.In(InUtf8(content.ToArray())))
         {
-            number++;
-            if (line is { Length: 0 })
+            if (record.Fault is not null)
             {
-                continue;
+                Refuse(record, record.Fault);
             }
-
-            if (line is null)
+            else if (record.Json.Length > MaxLineBytes)
             {
-                badLines.Add(new BadLine(number, $"the line is longer than {MaxLineBytes:N0} bytes"));
+                Refuse(record, $"the {Noun(record)} is longer than {MaxLineBytes:N0} bytes");
             }
-            else if (!TicketLine.TryParse(line, out var ticket, out var fault))
+            else if (!TicketLine.TryParse(record.Json, Noun(record), out var ticket, out var fault))
             {
-                badLines.Add(new BadLine(number, fault));
+                Refuse(record, fault);
             }
-            else if (!firstLineOf.TryAdd(ticket.Id, number))
+            else if (!firstLineOf.TryAdd(ticket.Id, record.Line))
             {
-                badLines.Add(new BadLine(number, $"ticket {ticket.Id} is on line {firstLineOf[ticket.Id]} already"));
+                Refuse(record, $"ticket {ticket.Id} is on line {firstLineOf[ticket.Id]} already");
             }
             else
             {
@@ -47,26 +46,24 @@ public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<Bad
         }
 
         return new TicketFile(tickets, badLines);
+
+        // A whole array may stand on one line.
+        void Refuse(TicketRecord record, string fault) =>
+            badLines.Add(new BadLine(record.Line, record.Item is { } item ? $"item {item}: {fault}" : fault));
+
+        static string Noun(TicketRecord record) => record.Item is null ? "line" : "item";
     }
 
     // Windows PowerShell writes UTF-16.
-    private static Stream InUtf8(Stream stream)
+    private static Memory<byte> InUtf8(byte[] content)
     {
-        if (!stream.CanSeek)
+        var utf8 = content switch
         {
-            return stream;
-        }
-
-        Span<byte> mark = stackalloc byte[2];
-        var start = stream.Position;
-        var length = stream.ReadAtLeast(mark, mark.Length, throwOnEndOfStream: false);
-        stream.Position = start;
-        var written =
-            length < 2 ? null
-            : mark.SequenceEqual(Encoding.Unicode.Preamble) ? Encoding.Unicode
-            : mark.SequenceEqual(Encoding.BigEndianUnicode.Preamble) ? Encoding.BigEndianUnicode
-            : null;
-        return written is null ? stream : Encoding.CreateTranscodingStream(stream, written, Encoding.UTF8, leaveOpen: true);
+            [0xFF, 0xFE, ..] => Encoding.Convert(Encoding.Unicode, Encoding.UTF8, content),
+            [0xFE, 0xFF, ..] => Encoding.Convert(Encoding.BigEndianUnicode, Encoding.UTF8, content),
+            _ => content,
+        };
+        return utf8.AsMemory(utf8.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0);
     }
 
     private static Ticket Apart(Ticket ticket, string dataSet) =>
@@ -75,58 +72,4 @@ public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<Bad
             Id = $"{dataSet}/{ticket.Id}",
             Order = ticket.Order is { } order ? order with { Id = $"{order.Id}/{dataSet}" } : null,
         };
-
-    // A null stands for a line that is too long.
-    private static async IAsyncEnumerable<byte[]?> LinesAsync(
-        Stream stream,
-        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        var buffer = new byte[16 * 1024];
-        var line = new MemoryStream();
-        var tooLong = false;
-        var first = true;
-        int read;
-        while ((read = await stream.ReadAsync(buffer, cancellationToken)) > 0)
-        {
-            var rest = buffer.AsMemory(0, read);
-            while (rest.Length > 0)
-            {
-                var end = rest.Span.IndexOf((byte)'\n');
-                var part = end < 0 ? rest : rest[..end];
-                tooLong = tooLong || line.Length + part.Length > MaxLineBytes;
-                if (!tooLong)
-                {
-                    line.Write(part.Span);
-                }
-
-                if (end < 0)
-                {
-                    break;
-                }
-
-                rest = rest[(end + 1)..];
-                yield return tooLong ? null : Trimmed(line, first);
-                first = false;
-                line.SetLength(0);
-                tooLong = false;
-            }
-        }
-
-        if (tooLong || line.Length > 0)
-        {
-            yield return tooLong ? null : Trimmed(line, first);
-        }
-    }
-
-    private static byte[] Trimmed(MemoryStream line, bool first)
-    {
-        var bytes = line.GetBuffer().AsSpan(0, (int)line.Length);
-        if (first && bytes.StartsWith(Encoding.UTF8.Preamble))
-        {
-            bytes = bytes[Encoding.UTF8.Preamble.Length..];
-        }
-
-        return bytes.Trim(" \t\r"u8).ToArray();
-    }
 }

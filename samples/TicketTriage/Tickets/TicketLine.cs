@@ -1,23 +1,30 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace TicketTriage.Tickets;
 
-/// <summary>Turns one JSON line into a ticket, or says in a sentence why it is none. Members it does not know are passed over.</summary>
-public static class TicketLine
+/// <summary>Turns one line or array item into a ticket, or says in a sentence why it is none. Members it does not know are passed over.</summary>
+public static partial class TicketLine
 {
     public const int MaxIdLength = 64;
     public const int MaxBodyLength = 20_000;
 
-    public static bool TryParse(ReadOnlyMemory<byte> line, [NotNullWhen(true)] out Ticket? ticket, [NotNullWhen(false)] out string? fault)
+    /// <param name="noun">What a fault calls the JSON: "line" or "item".</param>
+    public static bool TryParse(
+        ReadOnlyMemory<byte> line,
+        string noun,
+        [NotNullWhen(true)] out Ticket? ticket,
+        [NotNullWhen(false)] out string? fault
+    )
     {
         (ticket, fault) = (null, null);
         try
         {
-            using var document = JsonDocument.Parse(line);
+            using var document = JsonDocument.Parse(line, new JsonDocumentOptions { AllowTrailingCommas = true });
             var json = document.RootElement;
-            Require(json.ValueKind == JsonValueKind.Object, "the line is not a JSON object");
+            Require(json.ValueKind == JsonValueKind.Object, $"the {noun} is not a JSON object");
             ticket = new Ticket(
                 Text(json, "id", MaxIdLength),
                 Text(json, "customer", 320),
@@ -31,7 +38,8 @@ public static class TicketLine
         }
         catch (JsonException broken)
         {
-            fault = $"the line is not JSON (near byte {broken.BytePositionInLine + 1})";
+            var below = broken.LineNumber > 0 ? $" of its line {broken.LineNumber + 1}" : "";
+            fault = $"the {noun} is not JSON (near byte {broken.BytePositionInLine + 1}{below})";
         }
         catch (Fault wrong)
         {
@@ -82,18 +90,38 @@ public static class TicketLine
     private static long Number(JsonElement json, string name, long max, string at = "")
     {
         var value = Member(json, name, at);
-        var whole = value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var n) ? n : -1;
-        Require(whole >= 0 && whole <= max, $"\"{at}{name}\" must be a whole number from 0 to {max:N0}");
+        var text = value.ValueKind == JsonValueKind.String ? value.GetString()!.Trim() : value.GetRawText();
+        Require(
+            !ThousandsOrDecimals().IsMatch(text),
+            $"\"{at}{name}\" is ambiguous: in {text} the separator may mark thousands or decimals; write digits only"
+        );
+        // Exact: 4990.0 and 4.99e3 are whole, and no fraction is rounded away.
+        var isWhole = long.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var whole);
+        Require(isWhole && whole >= 0 && whole <= max, $"\"{at}{name}\" must be a whole number from 0 to {max:N0}");
         return whole;
     }
 
     private static DateTimeOffset Moment(JsonElement json, string name, string at = "")
     {
         var text = Text(json, name, 40, at: at);
+        Require(
+            DayOrMonthFirst().Match(text) is not { Success: true } date || date.Groups["a"].Value == date.Groups["b"].Value,
+            $"\"{at}{name}\" is ambiguous: in {text} the day or the month may come first; write it as 2026-03-01T09:30:00Z"
+        );
         var isMoment = DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment);
         Require(isMoment, $"\"{at}{name}\" must be a date and time such as 2026-03-01T09:30:00Z");
         return moment;
     }
+
+    [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ThousandsOrDecimals();
+
+    [GeneratedRegex(
+        @"^\s*0?(?<a>1[0-2]|[1-9])[-./ ]+0?(?<b>1[0-2]|[1-9])[-./ ]+[0-9]{2}",
+        RegexOptions.None,
+        matchTimeoutMilliseconds: 1000
+    )]
+    private static partial Regex DayOrMonthFirst();
 
     private static void Require([DoesNotReturnIf(false)] bool condition, string fault)
     {
