@@ -8,28 +8,30 @@ namespace TicketTriage;
 /// <summary>The agent types of this program. Any process may run all of them, or a container each.</summary>
 public static class Fleet
 {
-    private static readonly Dictionary<string, Action<IServiceCollection, bool>> Types = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Action<IServiceCollection>> Types = new(StringComparer.Ordinal)
     {
-        ["triage"] = (services, asksModel) => services.AddAgent<TriageAgent>("triage", InlineUnless(asksModel)),
-        ["policy"] = (services, _) => services.AddAgent<PolicyAgent>("policy", agent => agent.Inline = true),
-        ["fraud"] = (services, asksModel) => services.AddAgent<FraudAgent>("fraud", InlineUnless(asksModel)),
-        ["mood"] = (services, asksModel) => services.AddAgent<MoodAgent>("mood", InlineUnless(asksModel)),
-        ["decide"] = (services, _) => services.AddAgent<DecideAgent>("decide", agent => agent.Inline = true),
-        ["hold"] = (services, _) => services.AddAgent<HoldAgent>("hold"),
-        ["refund"] = (services, _) => services.AddAgent<RefundAgent>("refund"),
-        ["reply"] = (services, _) => services.AddAgent<ReplyAgent>("reply"),
+        ["triage"] = services => services.AddAgent<TriageAgent>("triage", AsksModel),
+        ["policy"] = services => services.AddAgent<PolicyAgent>("policy", OnlyComputes),
+        ["fraud"] = services => services.AddAgent<FraudAgent>("fraud", AsksModel),
+        ["mood"] = services => services.AddAgent<MoodAgent>("mood", AsksModel),
+        ["decide"] = services => services.AddAgent<DecideAgent>("decide", OnlyComputes),
+        ["hold"] = services => services.AddAgent<HoldAgent>("hold"),
+        ["refund"] = services => services.AddAgent<RefundAgent>("refund"),
+        ["reply"] = services => services.AddAgent<ReplyAgent>("reply"),
     };
 
     /// <summary>In the order of the plan.</summary>
     public static IReadOnlyCollection<string> AgentTypes => Types.Keys;
 
+    /// <summary>The agent types that ask a model.</summary>
+    public static IReadOnlyCollection<string> ModelAgentTypes { get; } = ["triage", "fraud", "mood"];
+
     /// <summary>Adds the named agent types to this process.</summary>
-    /// <param name="asksModel">A chat endpoint is configured, so reading agents take seconds.</param>
-    public static void AddTo(IServiceCollection services, IEnumerable<string> agentTypes, bool asksModel)
+    public static void AddTo(IServiceCollection services, IEnumerable<string> agentTypes)
     {
         foreach (var type in agentTypes)
         {
-            Types[type](services, asksModel);
+            Types[type](services);
         }
     }
 
@@ -49,5 +51,8 @@ public static class Fleet
         );
 
     // Agents that only compute run inside the message's own transaction; the others claim their work and hold nothing while they wait.
-    private static Action<AgentOptions> InlineUnless(bool asksModel) => agent => agent.Inline = !asksModel;
+    private static void OnlyComputes(AgentOptions agent) => agent.Inline = true;
+
+    // The monitor then shows the whole conversation, not only the model's answers.
+    private static void AsksModel(AgentOptions agent) => agent.KeepPrompts = true;
 }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Spectre.Console;
 using TicketTriage;
 using TicketTriage.Ballots;
+using TicketTriage.Models;
 using TicketTriage.People;
 using TicketTriage.Running;
 using TicketTriage.Tickets;
@@ -48,6 +49,13 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
         throw new ServerRefusedException(
             $"The monitor cannot be at {options.MonitorUrl}: {taken.Message} Choose another --monitor-url.",
             taken
+        );
+    }
+
+    if (options is { HostsAgents: true, RefundBallot: false, Chat: null } && options.Agents.Intersect(Fleet.ModelAgentTypes).Any())
+    {
+        Console.WriteLine(
+            $"The agents ask {ScriptedModel.Name}: a built-in script, not an LLM, with illustrative prices. For a real model use --chat-endpoint."
         );
     }
 
@@ -112,6 +120,10 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
         Console.WriteLine($"Stopped with {watch.Ended} of {tickets.Count} runs ended. The same command goes on from here.");
     }
 
+    var usage = await ModelUsage.DescribeAsync(
+        host.Services.GetRequiredService<IUnitOfWorkFactory>(),
+        [.. tickets.Select(ticket => RunIds.Of(ticket.Id))]
+    );
     if (!options.Monitor)
     {
         await host.StopAsync(CancellationToken.None);
@@ -127,6 +139,7 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
 
     AnsiConsole.Profile.Width = live ? AnsiConsole.Profile.Width : 120;
     AnsiConsole.Write(Report.Of(runs, audit));
+    Console.WriteLine(string.Join(Environment.NewLine, usage));
     Console.WriteLine(summary.ToLine());
     if (options.Monitor)
     {

@@ -70,6 +70,9 @@ public sealed class Killed_workers
         refunds.ShouldHoldEveryRefundOnce();
         refunds.ShouldBe(expected.Refunds, ignoreOrder: true, customMessage: submit.Output);
         summary.ShouldBe(expected.Summary);
+        // The submitting process reads from PostgreSQL what the workers asked of their model.
+        submit.Output.ShouldContain("Model scripted-model: ");
+        submit.Output.ShouldContain("Fallbacks to the rules: ");
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"{kills} kills, 1 broker restart, {clerk.Answered} doubts answered, {clock.Elapsed.TotalSeconds:0.0} s; {summary}"
         );

@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
-using Microsoft.Extensions.Logging.Abstractions;
 using TicketTriage;
 using TicketTriage.Agents;
+using TicketTriage.Models;
 using TicketTriage.Outside;
 using TicketTriage.Tickets;
 using TriageDecision = TicketTriage.Agents.Decision;
@@ -35,7 +35,7 @@ internal sealed class Desk : IDisposable
         refunds = new RefundLedger(Data.Refunds);
         holds = new HoldLedger(Data.Holds);
         hold = new HoldAgent(holds);
-        var reader = new TicketReader(chat, NullLogger<TicketReader>.Instance);
+        var reader = new TicketReader(chat ?? new ScriptedModel());
         agents = new(StringComparer.Ordinal)
         {
             ["triage"] = Run(new TriageAgent(reader)),

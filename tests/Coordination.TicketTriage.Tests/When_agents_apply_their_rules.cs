@@ -1,14 +1,14 @@
 using Coordination.Workers;
-using Microsoft.Extensions.Logging.Abstractions;
 using TicketTriage.Agents;
+using TicketTriage.Models;
 using TicketTriage.Tickets;
 
 namespace Coordination.TicketTriage.Tests;
 
 public sealed class When_agents_apply_their_rules
 {
-    private static readonly TestAgentContext Context = new();
-    private static readonly TicketReader NoModel = new(null, NullLogger<TicketReader>.Instance);
+    private static TestAgentContext Context => new();
+    private static readonly TicketReader Scripted = new(new ScriptedModel());
 
     [Theory]
     [InlineData("Please refund my order", TicketKind.Refund)]
@@ -20,7 +20,7 @@ public sealed class When_agents_apply_their_rules
     [InlineData("When do you open?", TicketKind.Question)]
     [InlineData("", TicketKind.Question)]
     public async Task Triage_finds_out_what_the_customer_wants(string body, TicketKind kind) =>
-        (await new TriageAgent(NoModel).ExecuteAsync(new TicketText("", body), Context, default)).Kind.ShouldBe(kind);
+        (await new TriageAgent(Scripted).ExecuteAsync(new TicketText("", body), Context, default)).Kind.ShouldBe(kind);
 
     [Theory]
     [InlineData(TicketKind.Refund, 49_90, 30.0, PolicyVerdict.Allowed)]
@@ -66,7 +66,7 @@ public sealed class When_agents_apply_their_rules
     )
     {
         var input = new FraudInput(new TicketText("", body), amountCents, chargebacks);
-        (await new FraudAgent(NoModel).ExecuteAsync(input, Context, default)).Suspicion.ShouldBe(suspicion);
+        (await new FraudAgent(Scripted).ExecuteAsync(input, Context, default)).Suspicion.ShouldBe(suspicion);
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class When_agents_apply_their_rules
     [InlineData("I’m still waiting", Mood.Upset)]
     [InlineData("no hurry", Mood.Calm)]
     public async Task Mood_sets_the_tone(string body, Mood mood) =>
-        (await new MoodAgent(NoModel).ExecuteAsync(new TicketText("", body), Context, default)).Mood.ShouldBe(mood);
+        (await new MoodAgent(Scripted).ExecuteAsync(new TicketText("", body), Context, default)).Mood.ShouldBe(mood);
 
     [Theory]
     [InlineData(PolicyVerdict.Allowed, Suspicion.None, Mood.Angry, Verdict.Approve)]

@@ -24,5 +24,8 @@ public sealed class MoodAgent(TicketReader model) : IAgent<TicketText, MoodFindi
     ];
 
     public async Task<MoodFinding> ExecuteAsync(TicketText text, AgentContext context, CancellationToken cancellationToken) =>
-        await model.AskAsync<MoodFinding>(context, Task, text) ?? new MoodFinding(Rules.FirstIn(text) ?? Mood.Calm);
+        await model.AskAsync<MoodFinding>(context, Task, text) ?? ByRules(text);
+
+    /// <summary>The fallback when the model gives no usable answer.</summary>
+    public static MoodFinding ByRules(TicketText text) => new(Rules.FirstIn(text) ?? Mood.Calm);
 }

@@ -38,5 +38,8 @@ public sealed class TriageAgent(TicketReader model) : IAgent<TicketText, Triage>
     ];
 
     public async Task<Triage> ExecuteAsync(TicketText text, AgentContext context, CancellationToken cancellationToken) =>
-        await model.AskAsync<Triage>(context, Task, text) ?? new Triage(Rules.FirstIn(text) ?? TicketKind.Question);
+        await model.AskAsync<Triage>(context, Task, text) ?? ByRules(text);
+
+    /// <summary>The fallback when the model gives no usable answer.</summary>
+    public static Triage ByRules(TicketText text) => new(Rules.FirstIn(text) ?? TicketKind.Question);
 }

@@ -14,7 +14,7 @@ public static class CommandLine
 
     private static readonly Option<string?> Tickets = new("--tickets")
     {
-        Description = "Ticket file in JSON Lines. Default: the tickets that come with the sample.",
+        Description = "Ticket file: JSON Lines or a JSON array. Default: the tickets that come with the sample.",
         HelpName = "FILE",
     };
 
@@ -72,7 +72,7 @@ public static class CommandLine
     private static readonly Option<string?> ChatEndpoint = new("--chat-endpoint")
     {
         Description =
-            $"OpenAI-compatible endpoint the reading agents ask. Default: ${ChatEndpointVariable}, else none: rules. Key: ${ChatKeyVariable}.",
+            $"OpenAI-compatible endpoint the reading agents ask. Default: ${ChatEndpointVariable}, else a built-in scripted model. Key: ${ChatKeyVariable}.",
         HelpName = "URI",
     };
 

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging;
 using OpenAI;
 using TicketTriage.Agents;
 using TicketTriage.Ballots;
+using TicketTriage.Models;
 using TicketTriage.Outside;
 using TicketTriage.People;
 
@@ -25,11 +26,14 @@ public static class Composition
         builder.Logging.SetMinimumLevel(options.Submits ? LogLevel.Error : LogLevel.Information);
         AddBackbone(builder.Services, options);
         AddOutsideWorld(builder.Services, options.Data);
-        AddModel(builder.Services, options.Chat);
+        // The price of a model behind --chat-endpoint is not known here: pass its ModelPrice to see cost beside the tokens.
+        builder.Services.AddSingleton(
+            options.Chat is { } chat ? new TicketReader(Connect(chat)) : new TicketReader(new ScriptedModel(), ScriptedModel.Price)
+        );
         if (options.HostsAgents)
         {
             builder.Services.ConfigureWorkers(workers => workers.LeaseTtl = options.Lease);
-            Fleet.AddTo(builder.Services, options.Agents, asksModel: options.Chat is not null);
+            Fleet.AddTo(builder.Services, options.Agents);
             if (options.RefundBallot)
             {
                 RefundBallot.AddAgents(builder.Services);
@@ -79,30 +83,22 @@ public static class Composition
         services.AddSingleton<PaymentProvider>();
     }
 
-    private static void AddModel(IServiceCollection services, ChatSettings? chat)
+    private static IChatClient Connect(ChatSettings chat)
     {
-        if (chat is not null)
-        {
-            // Endpoints on one's own machine ask for no key, but the client wants one.
-            var key = new ApiKeyCredential(chat.ApiKey ?? "none");
-            // When to ask again is the journal's business, and an answer may take its time.
-            var http = new HttpClient(new EffectHttpHandler(new SocketsHttpHandler())) { Timeout = Timeout.InfiniteTimeSpan };
-            var client = new OpenAIClient(
-                key,
-                new OpenAIClientOptions
-                {
-                    Endpoint = chat.Endpoint,
-                    Transport = new HttpClientPipelineTransport(http),
-                    RetryPolicy = new ClientRetryPolicy(0),
-                    NetworkTimeout = TimeSpan.FromMinutes(10),
-                }
-            );
-            services.AddSingleton(client.GetChatClient(chat.Model).AsIChatClient());
-        }
-
-        services.AddSingleton(provider => new TicketReader(
-            provider.GetService<IChatClient>(),
-            provider.GetRequiredService<ILogger<TicketReader>>()
-        ));
+        // Endpoints on one's own machine ask for no key, but the client wants one.
+        var key = new ApiKeyCredential(chat.ApiKey ?? "none");
+        // When to ask again is the journal's business, and an answer may take its time.
+        var http = new HttpClient(new EffectHttpHandler(new SocketsHttpHandler())) { Timeout = Timeout.InfiniteTimeSpan };
+        var client = new OpenAIClient(
+            key,
+            new OpenAIClientOptions
+            {
+                Endpoint = chat.Endpoint,
+                Transport = new HttpClientPipelineTransport(http),
+                RetryPolicy = new ClientRetryPolicy(0),
+                NetworkTimeout = TimeSpan.FromMinutes(10),
+            }
+        );
+        return client.GetChatClient(chat.Model).AsIChatClient();
     }
 }

@@ -40,6 +40,8 @@ public sealed record SampleOptions
     /// <summary>After this time others take over the work of a process that died.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(30);
     public bool Migrate { get; init; } = true;
+
+    /// <summary>Null: the built-in scripted model.</summary>
     public ChatSettings? Chat { get; init; }
 
     /// <summary>Puts the disputed refunds to the vote instead of handling all tickets.</summary>
