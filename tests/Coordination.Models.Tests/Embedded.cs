@@ -12,7 +12,7 @@ public sealed record Job(string Name);
 
 public sealed record Done(string Text);
 
-/// <summary>A host and a worker in one process on a SQLite file. Its agent type "agent" runs the code that a test registers under the job's name.</summary>
+/// <summary>A host and a worker in one process on a SQLite file or on servers. Its agent type "agent" runs the code that a test registers under the job's name.</summary>
 internal sealed class Embedded : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -21,15 +21,27 @@ internal sealed class Embedded : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Func<AgentContext, Task<string>>> jobs = new();
     private Action<IServiceCollection>? more;
     private Action<AgentOptions>? options;
+    private Action<CoordinationBuilder>? servers;
     private IHost host = null!;
 
     public RunClient Runs => host.Services.GetRequiredService<RunClient>();
 
     public StopClient Stops => host.Services.GetRequiredService<StopClient>();
 
-    public static async Task<Embedded> StartAsync(Action<IServiceCollection>? more = null, Action<AgentOptions>? agent = null)
+    private IUnitOfWorkFactory Units => host.Services.GetRequiredService<IUnitOfWorkFactory>();
+
+    public static async Task<Embedded> StartAsync(
+        Action<IServiceCollection>? more = null,
+        Action<AgentOptions>? agent = null,
+        Action<CoordinationBuilder>? servers = null
+    )
     {
-        var embedded = new Embedded { more = more, options = agent };
+        var embedded = new Embedded
+        {
+            more = more,
+            options = agent,
+            servers = servers,
+        };
         await embedded.OpenAsync();
         return embedded;
     }
@@ -82,14 +94,19 @@ internal sealed class Embedded : IAsyncDisposable
     public Task NoteAsync(Guid run, string column, string part) =>
         Eventually.Until(
             async () =>
-                (await TextsAsync($"SELECT {column} FROM coord_v1_steps WHERE run_id = @run", run)).Any(text => text.Contains(part)),
+                (await TextsAsync($"SELECT {column} FROM {Units.Dialect.Table("coord_v1_steps")} WHERE run_id = @run", run)).Any(text =>
+                    text.Contains(part)
+                ),
             Patience,
             $"a step's {column} to say '{part}'"
         );
 
     /// <summary>One column of the run's journal, without nulls.</summary>
     public Task<IReadOnlyList<string>> JournalAsync(Guid run, string column) =>
-        TextsAsync($"SELECT {column} FROM coord_v1_journal WHERE run_id = @run AND {column} IS NOT NULL ORDER BY seq", run);
+        TextsAsync(
+            $"SELECT {column} FROM {Units.Dialect.Table("coord_v1_journal")} WHERE run_id = @run AND {column} IS NOT NULL ORDER BY seq",
+            run
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -109,15 +126,14 @@ internal sealed class Embedded : IAsyncDisposable
     }
 
     private Task<IReadOnlyList<string>> TextsAsync(string query, Guid run) =>
-        host
-            .Services.GetRequiredService<IUnitOfWorkFactory>()
-            .QueryAsync(new Statement(query, ("run", run, ColumnKind.Uuid)), row => $"{row.GetValue(0)}", CancellationToken.None);
+        Units.QueryAsync(new Statement(query, ("run", run, ColumnKind.Uuid)), row => $"{row.GetValue(0)}", CancellationToken.None);
 
     private async Task OpenAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.ClearProviders();
-        builder.Services.AddCoordination(c => c.UseInMemory().UseSqlite(Path.Combine(folder.FullName, "test.db")).AddRuns());
+        servers ??= c => c.UseInMemory().UseSqlite(Path.Combine(folder.FullName, "test.db"));
+        builder.Services.AddCoordination(c => servers(c.AddRuns()));
         builder.Services.AddSingleton(jobs).AddAgent<JobAgent>("agent", options);
         builder.Services.ConfigureWorkers(workers =>
         {
@@ -127,6 +143,7 @@ internal sealed class Embedded : IAsyncDisposable
         });
         more?.Invoke(builder.Services);
         host = builder.Build();
+        await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
         await host.StartAsync();
     }
 

@@ -189,7 +189,9 @@ public sealed class RunClient
         var isSettled =
             questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
             && await queries.FindAsync(runId, cancellationToken) is { IsTerminal: true }
-            && await orders.SettleOnceAsync(runId, tenant, stepId, questionId, answer, answeredBy, cancellationToken);
+            && await Detached.Invoke(() =>
+                orders.SettleOnceAsync(runId, tenant, stepId, questionId, answer, answeredBy, cancellationToken)
+            );
         if (!isSettled)
         {
             await using var work = units.Create();

@@ -125,13 +125,15 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         return held;
     }
 
-    private async Task<IReadOnlyList<Guid>> IdsAsync(string text, StatementParameter[] parameters, CancellationToken cancellationToken)
-    {
-        await using var work = units.Create();
-        var ids = await work.QueryAsync(new Statement(text, parameters), row => sql.ReadGuid(row, 0), cancellationToken);
-        await work.CommitAsync(cancellationToken);
-        return ids;
-    }
+    // Detached: a caller's synchronization context must not keep a transaction open.
+    private Task<IReadOnlyList<Guid>> IdsAsync(string text, StatementParameter[] parameters, CancellationToken cancellationToken) =>
+        Detached.Invoke(async () =>
+        {
+            await using var work = units.Create();
+            var ids = await work.QueryAsync(new Statement(text, parameters), row => sql.ReadGuid(row, 0), cancellationToken);
+            await work.CommitAsync(cancellationToken);
+            return ids;
+        });
 
     /// <summary>Calls that were admitted and have not ended, of claims that somebody holds or held when he vanished.</summary>
     public async Task<IReadOnlyList<CallUnderWay>> CallsAsync(string place, CancellationToken cancellationToken)

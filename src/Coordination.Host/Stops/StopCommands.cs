@@ -19,7 +19,7 @@ internal static class StopCommands
         var kind = new Argument<string>("WHAT")
         {
             Description =
-                "everything, tenant, owner (of agent types), agent, tool, model (or its provider), run, or tree: a run with all above and below it.",
+                "everything, tenant, owner (of agent types), agent, tool, model (or its endpoint or provider), run, or tree: a run with all above and below it.",
         };
         kind.AcceptOnlyFromAmong(Kinds);
         kind.HelpName = "WHAT";

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 // Models and their tools.
 public abstract partial class AgentContext
 {
-    private readonly ToolTurns turns = new();
+    private readonly RepeatedReads reads = new();
 
     /// <summary>
     /// A model whose answers are journaled: every later attempt of the step reads them instead of asking again. Tokens and cost are counted into the run. For
@@ -21,7 +21,7 @@ public abstract partial class AgentContext
     /// function that did not come from <see cref="Tool"/> or <see cref="ReadTool(AIFunction)"/> counts as irreversible, and an
     /// <see cref="ApprovalRequiredAIFunction"/> asks a person first. A failure that the model cannot remedy ends the conversation.
     /// </summary>
-    /// <param name="client">The provider's client. Disposing the loop does not dispose it.</param>
+    /// <param name="client">The provider's client, which the loop does not dispose; or a pipeline over <see cref="Model"/>, which keeps its own price.</param>
     /// <param name="price">To count money; null: tokens only.</param>
     public FunctionInvokingChatClient ToolLoop(IChatClient client, ModelPrice? price = null)
     {
@@ -35,8 +35,10 @@ public abstract partial class AgentContext
         }
 
         return new ToolLoop(
-            client as JournaledChatClient ?? new JournaledChatClient(client, Session, price) { OwnsInner = false },
-            function => new EffectFunction(function, new EffectTool(function.Name), decision: null, Session, turns)
+            client.GetService<JournaledChatClient>() is null
+                ? new JournaledChatClient(client, Session, price) { OwnsInner = false }
+                : client,
+            function => new EffectFunction(function, new EffectTool(function.Name), decision: null, Session, reads)
             {
                 IsKeyedByArguments = true,
             },
@@ -77,7 +79,7 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
                 nameof(tool)
             )
-            : new EffectFunction(function, tool, decision, Session, turns);
+            : new EffectFunction(function, tool, decision, Session, reads);
     }
 
     /// <summary>Asks a model once; later attempts read the answer.</summary>
@@ -89,7 +91,7 @@ public abstract partial class AgentContext
     /// Asks a model for a value. The answer is judged by the type's JSON schema, the data annotations of every object in it and <paramref name="check"/>;
     /// a rejected one is asked for once more with the reason.
     /// </summary>
-    /// <param name="client">The provider's client.</param>
+    /// <param name="client">The provider's client; or a <see cref="ToolLoop"/>, which keeps its own price.</param>
     /// <param name="messages">The prompt.</param>
     /// <param name="check">What is wrong with the value, for the model to read; null: nothing.</param>
     /// <param name="options">The model's options; the response format is set here.</param>

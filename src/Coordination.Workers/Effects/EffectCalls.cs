@@ -210,6 +210,12 @@ internal sealed class EffectCalls(
             throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
         }
 
+        if (error is EffectFailure nested)
+        {
+            // It becomes this call's failure, and a replay will not reach the nested call.
+            failures.Handled(nested);
+        }
+
         // A read that fails fast counts every refusal, also one that names a time.
         var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
         var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);

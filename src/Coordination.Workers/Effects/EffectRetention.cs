@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Coordination.Persistence;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -12,7 +11,7 @@ internal sealed class EffectRetention(
     TimeProvider time,
     Func<double> jitter,
     ILogger<EffectRetention> logger
-) : BackgroundService
+) : DetachedService
 {
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(30);
     private readonly OldJournals journals = new(units);

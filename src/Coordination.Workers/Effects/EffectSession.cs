@@ -27,6 +27,7 @@ internal sealed class EffectSession
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter, Suspension);
         Failures = new StepFailures(journal);
+        Backoffs = new TurnBackoffs(Failures);
         Models = new ModelSpending(settings, journal, Failures);
         Kept = new KeptValues(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
@@ -38,6 +39,8 @@ internal sealed class EffectSession
     }
 
     public Suspension Suspension { get; }
+
+    public TurnBackoffs Backoffs { get; }
 
     public QuestionIds QuestionIds { get; }
 
@@ -112,18 +115,21 @@ internal sealed class EffectSession
             }
         }
 
-        // To its end even when the attempt is stopped: the call has the token, and how it ended must be recorded.
+        Backoffs.ThrowIfEarlierInTurn();
         replay.Requested(intent.Key);
-        var state = await underWay.JoinAsync(
-            intent,
-            () =>
-                Suspension.Activity.TrackAsync(
-                    intent.Key,
-                    () => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop))
-                )
-        );
-        replay.Received(state);
-        return await ResultOfAsync<T>(intent, state);
+        // To its end even when the attempt is stopped: the call has the token, and how it ended must be recorded.
+        Task<EffectState> CarryOut() => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop));
+        try
+        {
+            var state = await underWay.JoinAsync(intent, () => Suspension.Activity.TrackAsync(intent.Key, CarryOut));
+            replay.Received(state);
+            return await ResultOfAsync<T>(intent, state);
+        }
+        catch (EffectFailure failure)
+        {
+            Backoffs.Note(failure);
+            throw;
+        }
     }
 
     /// <summary>Runs a call of the library and records a stop or a shutdown that ends it, so that the agent cannot take either for a failure.</summary>

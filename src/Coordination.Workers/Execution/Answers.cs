@@ -1,5 +1,4 @@
 using Coordination.Contracts;
-using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
@@ -22,20 +21,6 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
             return To(order, asked, agent, answer.Message);
         }
     }
-
-    public OutgoingMessage Progress(StepOrder order, Envelope asked, AgentRegistration agent, int? percent, string? note) =>
-        ContractOutgoing.To(
-            Wire.RunsEndpoint,
-            new StepProgress
-            {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
-                Percent = percent,
-                Note = note,
-            },
-            EnvelopeOf(order, asked, agent)
-        );
 
     private OutgoingMessage To(StepOrder order, Envelope asked, AgentRegistration agent, object message) =>
         order is VoteOrder vote

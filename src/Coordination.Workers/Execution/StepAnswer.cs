@@ -164,21 +164,11 @@ internal sealed record StepAnswer(object Message, string Outcome)
         );
     }
 
-    /// <summary>Keeps line breaks and tabs, blanks other control characters and replaces broken surrogates. A person approves this text, so a cut is announced in it.</summary>
-    private static string WholeText(string question)
-    {
-        var clean = string.Concat(
+    /// <summary>Keeps line breaks and tabs, blanks other control characters and replaces broken surrogates.</summary>
+    private static string WholeText(string question) =>
+        string.Concat(
             question
                 .EnumerateRunes()
                 .Select(rune => Rune.IsControl(rune) && rune.Value is not ('\n' or '\r' or '\t') ? new Rune(' ') : rune)
         );
-        if (clean.Length <= InputRequired.MaxQuestionLength)
-        {
-            return clean;
-        }
-
-        var notice = FormattableString.Invariant($"\n[The question is cut here. It has {clean.Length:N0} characters.]");
-        var kept = InputRequired.MaxQuestionLength - notice.Length;
-        return clean[..(char.IsHighSurrogate(clean[kept - 1]) ? kept - 1 : kept)] + notice;
-    }
 }

@@ -1,9 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>The context of a real attempt.</summary>
-#pragma warning disable CS9113 // StepExecutor passes its clock; the rate limit that needs one is in ProgressReports.
-internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? progress, TimeProvider time) : AgentContext
-#pragma warning restore CS9113
+internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? progress) : AgentContext
 {
     public override Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default)
     {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>Runs an agent once and says how it ended; never throws. Knows nothing of claims.</summary>
-internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, BodyStore bodies, ILoggerFactory loggers, TimeProvider time)
+internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, BodyStore bodies, ILoggerFactory loggers)
 {
     /// <param name="agent">Who does it.</param>
     /// <param name="order">What to do.</param>
@@ -40,7 +40,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
 
         // A vote belongs to no step of a run.
         CurrentStep.Value = order is VoteOrder ? null : new StepCaller(order.RunId, order.StepId, agent.Type, envelope);
-        var context = new StepContext(progress, time)
+        var context = new StepContext(progress)
         {
             Calls =
                 effects is null || CurrentStep.Value is not { } caller

@@ -54,6 +54,12 @@ internal static class AgentValue
         {
             faults = [$"{root}: an object lacks the member that says which type it is."];
         }
+        catch (Exception refusal) when (rules.ValidatesGraph && refusal is ArgumentException or FormatException or OverflowException)
+        {
+            // A constructor, a setter or a converter has refused a value. Its message may repeat the content.
+            var member = (refusal as ArgumentException)?.ParamName is { } name ? $" for '{name}'" : "";
+            faults = [$"{root}: a value{member} is not allowed."];
+        }
 
         problem = faults.Count > 0 ? new PermanentFailure(string.Join(" ", faults), ReasonCode.ContractInvalid) : null;
         return problem is null;

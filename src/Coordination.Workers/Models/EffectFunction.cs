@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using Coordination.Contracts;
 using Microsoft.Extensions.AI;
@@ -10,7 +9,7 @@ namespace Coordination.Workers;
 /// it can do something about, with another argument or another tool. Any other failure is thrown, because every further turn would pay for the whole
 /// context again.
 /// </summary>
-internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, ToolTurns turns)
+internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, RepeatedReads reads)
     : DelegatingAIFunction(inner)
 {
     /// <summary>The tool declares no scope of its own: calls with different arguments are different effects.</summary>
@@ -20,11 +19,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     {
         var call = FunctionInvokingChatClient.CurrentContext;
         session.Suspension.ThrowIfRaised();
-        if (call is not null && turns.BackoffIn(call) is { } earlier && session.Failures.IsOpen(earlier))
-        {
-            ExceptionDispatchInfo.Throw(earlier);
-        }
-
+        session.Backoffs.ThrowIfEarlierInTurn();
         try
         {
             var first = FirstIntent(arguments);
@@ -37,7 +32,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             var result = await PerformAsync(intent, arguments);
             if (call is not null && tool.Class == EffectClass.Pure)
             {
-                turns.Read(first.Key, call);
+                reads.Add(first.Key, call);
             }
 
             return result;
@@ -51,11 +46,6 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             session.Failures.Handled(failure);
             return new ToolFailure(failure);
         }
-        catch (EffectFailure failure) when (call is not null && StepRest.PutOff(failure) is not null)
-        {
-            turns.BackedOff(failure, call);
-            throw;
-        }
     }
 
     private EffectIntent FirstIntent(AIFunctionArguments arguments)
@@ -67,7 +57,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
 
     /// <summary>An earlier release answered a repeated read with its first result, and the prompts of a step that it began contain that.</summary>
     private EffectIntent Repeated(EffectIntent first, FunctionInvocationContext? call) =>
-        call is not null && turns.Repetitions(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
+        call is not null && reads.Before(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
             ? session.KeyedByArguments(first, repetition)
             : first;
 

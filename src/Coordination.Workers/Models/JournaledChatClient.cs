@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
@@ -58,7 +57,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         session.Suspension.ThrowIfRaised();
-        RethrowSwallowedBackoff(prompt);
+        session.Backoffs.ThrowIfToldIn(prompt);
         session.Models.ThrowIfWasteful();
         var known = InnerClient.GetService<ChatClientMetadata>();
         var to = ModelAddress.Of(options?.ModelId ?? known?.DefaultModelId, known?.ProviderName, known?.ProviderUri);
@@ -92,22 +91,6 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     }
 
     protected override void Dispose(bool disposing) => base.Dispose(disposing && OwnsInner);
-
-    /// <summary>
-    /// By default function invocation catches a tool's exception and tells the model "Function failed". A backoff is no failure, and the agent's own code
-    /// has not seen it: it ends the conversation here, where the agent may catch it or let it suspend the step.
-    /// </summary>
-    private void RethrowSwallowedBackoff(IList<ChatMessage> prompt)
-    {
-        var results = prompt.Reverse().TakeWhile(message => message.Role == ChatRole.Tool).SelectMany(message => message.Contents);
-        foreach (var result in results.OfType<FunctionResultContent>())
-        {
-            if (result.Exception is { } error && StepRest.PutOff(error) is { } backoff && session.Failures.IsOpen(backoff))
-            {
-                ExceptionDispatchInfo.Throw(backoff);
-            }
-        }
-    }
 
     private ModelKey? TakeLegacy(IList<ChatMessage> prompt, ChatOptions? options, Func<ChatResponseFormat>? format, ModelAddress to)
     {

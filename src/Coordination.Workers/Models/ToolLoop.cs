@@ -16,11 +16,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     /// <param name="model">The journaled model.</param>
     /// <param name="journal">Makes an effect of a function that is none yet.</param>
     /// <param name="approve">Asks a person about a call, given its name and arguments.</param>
-    public ToolLoop(
-        JournaledChatClient model,
-        Func<AIFunction, AIFunction> journal,
-        Func<string, IDictionary<string, object?>, bool> approve
-    )
+    public ToolLoop(IChatClient model, Func<AIFunction, AIFunction> journal, Func<string, IDictionary<string, object?>, bool> approve)
         : base(model)
     {
         (this.journal, this.approve) = (journal, approve);

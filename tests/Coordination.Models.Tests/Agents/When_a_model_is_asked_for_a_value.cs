@@ -34,6 +34,11 @@ public sealed class When_a_model_is_asked_for_a_value
 
     public sealed record Decision(Deed Deed);
 
+    public sealed class Iban(string number)
+    {
+        public string Number { get; } = number.Length == 4 ? number : throw new ArgumentException("Four digits.", nameof(number));
+    }
+
     private const string Good = """{"reason":"late","risk":"VeryHigh","score":7}""";
 
     [Theory, InlineData(WireFormat.OpenAIChat), InlineData(WireFormat.OpenAIResponses), InlineData(WireFormat.Anthropic)]
@@ -86,6 +91,15 @@ public sealed class When_a_model_is_asked_for_a_value
 
         report.Notes.ShouldBe([null]);
         provider.Requests[1].UserTexts[^1].ShouldContain(path);
+    }
+
+    [Fact]
+    public async Task A_value_that_a_constructor_refuses_is_repaired()
+    {
+        await using var provider = Shop.Provider(Reply.Text("""{"number":"1"}"""), Reply.Text("""{"number":"1234"}"""));
+
+        (await new TestAgentContext().Ask<Iban>(provider.Client(WireFormat.OpenAIChat), Shop.Prompt)).Number.ShouldBe("1234");
+        provider.Requests[1].UserTexts[^1].ShouldContain("'number'");
     }
 
     [Fact]

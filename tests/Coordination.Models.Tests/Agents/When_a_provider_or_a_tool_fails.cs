@@ -1,7 +1,10 @@
 using Coordination.Contracts;
+using Coordination.Persistence;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
@@ -107,12 +110,45 @@ public sealed class When_a_provider_or_a_tool_fails
         shop.Refunds.ShouldBe([5]);
     }
 
+    [Fact]
+    public async Task A_failure_inside_a_tool_that_the_model_was_told_of_does_not_fail_the_step()
+    {
+        await using var provider = Shop.Provider(Reply.ToolCall("find"));
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(context =>
+            Shop.TalkAsync(
+                context,
+                provider.Client(WireFormat.OpenAIChat),
+                [
+                    Shop.Tool(
+                        context,
+                        "find",
+                        EffectClass.Pure,
+                        () => context.Read<int>("index", null, _ => throw new PermanentFailure("No such order."))
+                    ),
+                ]
+            )
+        );
+
+        (await embedded.OutputAsync(run)).ShouldContain("No such order.");
+    }
+
     [Fact, Trait("req", "BKP-06")]
-    public async Task A_stop_holds_under_the_name_that_the_journal_shows_and_under_the_endpoint()
+    public Task A_stop_holds_under_the_name_that_the_journal_shows_and_under_the_endpoint() => StopByNameAsync(servers: null);
+
+    [Fact, Trait("req", "BKP-06"), Trait("needs", "servers")]
+    public async Task A_stop_holds_under_the_same_names_on_servers()
+    {
+        var broker = await (await TestServers.Rabbit(CancellationToken.None)).NewVirtualHostAsync();
+        var database = await (await TestServers.Postgres(CancellationToken.None)).NewDatabaseAsync();
+        await StopByNameAsync(c => c.UseRabbitMq(broker.ToString()).UsePostgres(database));
+    }
+
+    private static async Task StopByNameAsync(Action<CoordinationBuilder>? servers)
     {
         await using var provider = ScriptedProvider.Start(_ => Reply.Text("answered") with { Model = "gpt-4.1-2025-04-14" });
         await using var other = ScriptedProvider.Start(_ => Reply.Text("other"));
-        await using var embedded = await Embedded.StartAsync();
+        await using var embedded = await Embedded.StartAsync(servers: servers);
         Task<Guid> AskAsync(ScriptedProvider at, string model) =>
             embedded.SubmitAsync(async context => (await context.Ask(at.Client(WireFormat.OpenAIChat, model), Shop.Prompt)).Text);
         var first = await AskAsync(provider, "my-deployment");

@@ -52,22 +52,32 @@ public sealed class When_a_step_resumes
     }
 
     [Fact]
-    public async Task A_conflicting_call_beside_the_recorded_one_does_not_take_its_result_away()
+    public async Task Parallel_calls_of_one_failing_effect_are_told_the_same_in_a_replay()
     {
-        await using var embedded = await Embedded.StartAsync();
-        var run = await embedded.SubmitAsync(async context =>
+        static async Task<string> FailAsync(AgentContext context, string text)
         {
-            Task<string> NoteAsync(string text) => context.Effect("note", EffectClass.Keyed, new { text }, (_, _) => Task.FromResult(text));
-            string[] order = context.Attempt == 1 ? ["a", "b"] : ["b", "a"];
-            var results = await Task.WhenAll(order.Select(text => Shop.SwallowAsync(() => NoteAsync(text), "conflict")));
-            context.Missing("one note");
-            context.Ask<bool>("go", "Go on?");
-            return string.Join(",", results);
-        });
+            var call = context.Effect(
+                "note",
+                EffectClass.Keyed,
+                new { text },
+                async (_, token) =>
+                {
+                    await Task.Delay(20, token);
+                    throw new PermanentFailure("Closed.");
+                }
+            );
+            return (await Should.ThrowAsync<EffectFailure>(call)).Code;
+        }
 
-        await embedded.AnswerAsync(run, true);
-
-        (await embedded.OutputAsync(run)).ShouldBe("conflict,a");
+        var context = new TestAgentContext();
+        for (var attempt = 0; attempt < 2; attempt++, context = await context.NextAttemptAsync())
+        {
+            (await Task.WhenAll(FailAsync(context, "a"), FailAsync(context, "a"), FailAsync(context, "b"))).ShouldBe([
+                ReasonCode.NonRetryable,
+                ReasonCode.DuplicateFailure,
+                ReasonCode.IdempotencyConflict,
+            ]);
+        }
     }
 
     [Fact]

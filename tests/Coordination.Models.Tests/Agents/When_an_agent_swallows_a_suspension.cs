@@ -253,8 +253,7 @@ public sealed class When_an_agent_swallows_a_suspension
     public async Task A_backoff_that_function_invocation_catches_reaches_the_agent_whose_fallback_runs(bool isNested)
     {
         static string Busy() => throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromHours(1) };
-        ToolCallItem[] calls = isNested ? [new("note")] : [new("note"), new("refund", """{"cents":5}""")];
-        await using var provider = Shop.Provider(Reply.Of(calls));
+        await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
         var context = new TestAgentContext();
         var note = isNested
             ? AIFunctionFactory.Create(
@@ -315,6 +314,33 @@ public sealed class When_an_agent_swallows_a_suspension
 
         (await embedded.OutputAsync(run)).ShouldBe("answered");
         (await embedded.JournalAsync(run, "code")).Distinct().ShouldBe(["CANCELLED"]);
+    }
+
+    [Fact]
+    public async Task Shutdowns_during_a_keyed_effect_use_up_no_calls()
+    {
+        var calls = 0;
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(context =>
+            context.Effect(
+                "pay",
+                EffectClass.Keyed,
+                null,
+                async (_, token) =>
+                {
+                    await Task.Delay(Interlocked.Increment(ref calls) <= 3 ? Timeout.Infinite : 0, token);
+                    return "paid";
+                }
+            )
+        );
+
+        for (var call = 1; call <= 3; call++)
+        {
+            await Eventually.Until(() => Volatile.Read(ref calls) == call, Embedded.Patience, $"call {call}");
+            await embedded.RestartAsync();
+        }
+
+        (await embedded.OutputAsync(run)).ShouldBe("paid");
     }
 
     [Fact]

@@ -1,0 +1,39 @@
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// The reads that an attempt's models have had. A model that repeats a read in a later turn expects news, for example the balance after a refund, so that
+/// is a read of its own. Equal calls within one turn, or in parallel conversations, are one read.
+/// </summary>
+internal sealed class RepeatedReads
+{
+    private readonly Lock gate = new();
+    private readonly List<(string Key, FunctionInvocationContext Call)> reads = [];
+
+    /// <summary>In how many earlier turns of its conversation the model has had this read.</summary>
+    public int Before(string key, FunctionInvocationContext now)
+    {
+        lock (gate)
+        {
+            return reads
+                .Where(read => read.Key == key && IsEarlierTurn(read.Call, now))
+                .DistinctBy(read => (read.Call.Messages, read.Call.Iteration))
+                .Count();
+        }
+    }
+
+    public void Add(string key, FunctionInvocationContext call)
+    {
+        lock (gate)
+        {
+            reads.Add((key, call));
+        }
+    }
+
+    // Function invocation passes one list of messages through all turns of a request.
+    private static bool IsEarlierTurn(FunctionInvocationContext then, FunctionInvocationContext now) =>
+        ReferenceEquals(then.Messages, now.Messages)
+            ? then.Iteration < now.Iteration
+            : now.Messages.Any(message => message.Contents.Contains(then.CallContent));
+}
