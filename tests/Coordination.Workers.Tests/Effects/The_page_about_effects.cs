@@ -80,15 +80,37 @@ public sealed partial class The_page_about_effects
 
     public static async Task<string> TalkAsync(string letter, Shop shop, IChatClient model, AgentContext context)
     {
-        var find = context.Tool(AIFunctionFactory.Create(shop.FindAsync, "find"), new EffectTool("find", EffectClass.Pure));
+        var find = context.ReadTool(shop.FindAsync, "find");
         var charge = context.Tool(AIFunctionFactory.Create(shop.ChargeAsync, "charge"), Charge);
-        using var client = context
-            .Model(model)
-            .AsBuilder()
-            .UseFunctionInvocation(configure: c => c.MaximumConsecutiveErrorsPerRequest = 0)
-            .Build();
-        var answer = await client.GetResponseAsync(letter, new ChatOptions { Tools = [find, charge] });
+        var answer = await context.ToolLoop(model).GetResponseAsync(letter, new ChatOptions { Tools = [find, charge] });
         return answer.Text;
+    }
+
+    public static async Task<ChatResponse> AskEitherAsync(ChatMessage[] prompt, IChatClient first, IChatClient second, AgentContext context)
+    {
+        try
+        {
+            return await context.Ask(first, prompt);
+        }
+        catch (EffectFailure)
+        {
+            return await context.Ask(second, prompt);
+        }
+    }
+
+    public static async Task<Receipt?> RefundIfApprovedAsync(Order order, Bank bank, AgentContext context) =>
+        context.AskPerson<bool>("approve", $"Refund {order.Cents} cents for order {order.Id}?")
+            ? await context.Effect("refund", EffectClass.Keyed, order, (key, token) => bank.RefundAsync(key, "DE17", order.Cents, token))
+            : null;
+
+    [Fact]
+    public async Task A_refund_waits_for_its_approval()
+    {
+        var (bank, order, first) = (new Bank(), new Order("A-17", "eve", 4_200, "EUR"), new TestAgentContext());
+        await Should.ThrowAsync<InputRequiredException>(RefundIfApprovedAsync(order, bank, first));
+
+        await RefundIfApprovedAsync(order, bank, await first.NextAttemptAsync(first.Question!.QuestionId, true));
+        bank.Refunds.ShouldBe(1);
     }
 
     public sealed class Support(IChatClient model) : IAIAgentFactory
@@ -172,6 +194,9 @@ public sealed partial class The_page_about_effects
         };
         (await TalkAsync("Tea!", shop, calls, context)).ShouldBe("Done.");
         shop.Charges.ShouldBe(1);
+
+        var down = new Models.ScriptedModel { Answer = (_, _) => throw new PermanentFailure("No such model.") };
+        (await AskEitherAsync([new(ChatRole.User, "Hi.")], down, new Models.ScriptedModel(name: "second"), context)).Text.ShouldBe("ok");
     }
 
     [Fact]
@@ -187,7 +212,7 @@ public sealed partial class The_page_about_effects
     [Fact]
     public void Shows_the_code_that_stands_here()
     {
-        string[] pages = ["effects", "retries", "models", "journal"];
+        string[] pages = ["effects", "retries", "models", "journal", "suspensions"];
         static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
         var code = Lines(File.ReadAllText(Repository.Path("tests/Coordination.Workers.Tests/Effects/The_page_about_effects.cs")));
         var blocks = pages

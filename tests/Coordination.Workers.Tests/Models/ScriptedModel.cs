@@ -4,7 +4,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers.Tests.Models;
 
 /// <summary>A provider that answers by script and counts what it is sent.</summary>
-internal sealed class ScriptedModel(int contextTokens = 8_000) : IChatClient
+internal sealed class ScriptedModel(int contextTokens = 8_000, string? name = null) : IChatClient
 {
     private int turns;
 
@@ -39,7 +39,7 @@ internal sealed class ScriptedModel(int contextTokens = 8_000) : IChatClient
     ) => throw new NotSupportedException();
 
     public object? GetService(Type serviceType, object? serviceKey = null) =>
-        serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata("scripted") : null;
+        serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata("scripted", defaultModelId: name) : null;
 
     public void Dispose() { }
 
