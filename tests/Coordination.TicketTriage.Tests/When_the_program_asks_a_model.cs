@@ -60,6 +60,17 @@ public sealed class When_the_program_asks_a_model : IDisposable
     }
 
     [Fact]
+    public async Task The_providers_error_is_printed_beside_the_fallbacks()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Error(ProviderError.ModelNotFound));
+
+        var output = await RunAsync([.. Endpoint(provider), .. await FirstTicketsAsync(1)]);
+
+        output[^3].ShouldMatch(@"^Failed model calls \(3\): .*model_not_found");
+        output[^2].ShouldStartWith("Fallbacks to the rules: 1 of 1 tickets");
+    }
+
+    [Fact]
     public async Task By_default_a_model_labelled_as_scripted_answers_with_tokens_cost_and_a_tool_call()
     {
         var output = await RunAsync(await FirstTicketsAsync(3));

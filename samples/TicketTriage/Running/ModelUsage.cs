@@ -9,7 +9,7 @@ namespace TicketTriage.Running;
 /// </summary>
 public static class ModelUsage
 {
-    /// <summary>One line for each model, and one for the fallbacks.</summary>
+    /// <summary>One line for each model, for each of the most frequent errors, and for the fallbacks.</summary>
     public static async Task<IReadOnlyList<string>> DescribeAsync(IUnitOfWorkFactory database, Guid[] runs)
     {
         var journal = $"{database.Dialect.Table("coord_v1_journal")} WHERE {database.Dialect.AnyOf("run_id", "@runs")}";
@@ -29,10 +29,18 @@ public static class ModelUsage
                 $"SELECT DISTINCT run_id, step_id, code FROM {journal} AND kind = 'decision' AND tool = 'missing'",
                 row => (Run: database.Dialect.ReadGuid(row, 0), Cause: $"{row.GetString(1)} with {row.GetString(2)}")
             );
+            var failures = await QueryAsync(
+                $"""
+                SELECT detail, COUNT(*) FROM {journal} AND tool = 'model@1' AND code IS NOT NULL AND detail IS NOT NULL
+                GROUP BY detail ORDER BY 2 DESC, detail LIMIT 3
+                """,
+                row => $"Failed model calls ({row.GetInt64(1):N0}): {row.GetString(0)}"
+            );
             var causes = fallbacks.CountBy(one => one.Cause).Select(cause => $"{cause.Key}: {cause.Value}").Order(StringComparer.Ordinal);
             return
             [
                 .. models,
+                .. failures,
                 $"Fallbacks to the rules: {fallbacks.DistinctBy(one => one.Run).Count()} of {runs.Length} tickets"
                     + (fallbacks.Count == 0 ? "." : $" got no usable answer from the model ({string.Join(", ", causes)})."),
             ];
