@@ -40,6 +40,8 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
     public async Task<AIAgentReply> ExecuteAsync(AIAgentRequest input, AgentContext context, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(input);
+        ArgumentNullException.ThrowIfNull(context);
+        context.SessionIfAny?.Swallowed.IncludesFinalFailures = true;
         var agent = factory.Create(context);
         var session = input.Session is { ValueKind: JsonValueKind.Object } stored
             ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)

@@ -264,7 +264,7 @@ public abstract partial class AgentContext
     internal bool ValidatesNestedInput { get; init; }
 
     /// <summary>An inline agent has no session, and can still ask a question.</summary>
-    private protected virtual EffectSession? SessionIfAny => Effects;
+    internal virtual EffectSession? SessionIfAny => Effects;
 
     internal Suspension Suspension =>
         SessionIfAny?.Suspension ?? LazyInitializer.EnsureInitialized(ref field, () => new Suspension(TimeProvider.System));

@@ -27,7 +27,7 @@ internal sealed class EffectSession
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter, Suspension);
         Failures = new StepFailures(journal);
-        Backoffs = new TurnBackoffs(Failures);
+        Swallowed = new SwallowedFailures(Failures);
         Models = new ModelSpending(settings, journal, Failures);
         Kept = new KeptValues(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
@@ -40,7 +40,7 @@ internal sealed class EffectSession
 
     public Suspension Suspension { get; }
 
-    public TurnBackoffs Backoffs { get; }
+    public SwallowedFailures Swallowed { get; }
 
     public QuestionIds QuestionIds { get; }
 
@@ -115,7 +115,7 @@ internal sealed class EffectSession
             }
         }
 
-        Backoffs.ThrowIfEarlierInTurn();
+        Swallowed.ThrowIfEarlierInTurn();
         replay.Requested(intent.Key);
         // To its end even when the attempt is stopped: the call has the token, and how it ended must be recorded.
         Task<EffectState> CarryOut() => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop));
@@ -125,9 +125,9 @@ internal sealed class EffectSession
             replay.Received(state);
             return await ResultOfAsync<T>(intent, state);
         }
-        catch (EffectFailure failure)
+        catch (EffectFailure failure) when (StepRest.PutOff(failure) is not null)
         {
-            Backoffs.Note(failure);
+            Swallowed.Note(failure);
             throw;
         }
     }
@@ -240,7 +240,10 @@ internal sealed class EffectSession
     public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>
         intent with
         {
-            Key = KeyOf("read:" + intent.Tool.Id, repetition == 0 ? [intent.ArgsHash] : [intent.ArgsHash, $"{repetition}"]),
+            Key = KeyOf(
+                (intent.IsKept ? "call:" : "read:") + intent.Tool.Id,
+                repetition == 0 ? [intent.ArgsHash] : [intent.ArgsHash, $"{repetition}"]
+            ),
         };
 
     /// <summary>Whether the journal keeps what models are asked.</summary>

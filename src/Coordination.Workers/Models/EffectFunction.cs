@@ -19,7 +19,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     {
         var call = FunctionInvokingChatClient.CurrentContext;
         session.Suspension.ThrowIfRaised();
-        session.Backoffs.ThrowIfEarlierInTurn();
+        session.Swallowed.ThrowIfEarlierInTurn();
         try
         {
             var first = FirstIntent(arguments);
@@ -45,6 +45,11 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         {
             session.Failures.Handled(failure);
             return new ToolFailure(failure);
+        }
+        catch (EffectFailure failure)
+        {
+            session.Swallowed.Note(failure);
+            throw;
         }
     }
 

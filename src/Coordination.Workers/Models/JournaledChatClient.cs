@@ -57,7 +57,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         session.Suspension.ThrowIfRaised();
-        session.Backoffs.ThrowIfToldIn(prompt);
+        session.Swallowed.ThrowIfToldIn(prompt);
         session.Models.ThrowIfWasteful();
         var known = InnerClient.GetService<ChatClientMetadata>();
         var to = ModelAddress.Of(options?.ModelId ?? known?.DefaultModelId, known?.ProviderName, known?.ProviderUri);

@@ -203,7 +203,7 @@ public sealed class TestAgentContext : AgentContext
         return Task.CompletedTask;
     }
 
-    private protected override EffectSession SessionIfAny => session.Value;
+    internal override EffectSession SessionIfAny => session.Value;
 
     private EffectSession Open(MemoryJournal records)
     {

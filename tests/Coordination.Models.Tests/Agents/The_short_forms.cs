@@ -46,6 +46,18 @@ public sealed class The_short_forms
     }
 
     [Fact]
+    public async Task A_plain_function_of_a_tool_loop_may_contain_a_read_of_its_own_name()
+    {
+        await using var provider = Shop.Provider(Reply.ToolCall("find", """{"order":7}"""));
+        var context = new TestAgentContext();
+        var find = AIFunctionFactory.Create((int order) => context.Read("find", new { order }, _ => Task.FromResult("found")), "find");
+
+        var answer = await context.ToolLoop(provider.Client(WireFormat.OpenAIChat)).GetResponseAsync("Go.", new() { Tools = [find] });
+
+        answer.Text.ShouldContain("found");
+    }
+
+    [Fact]
     public async Task A_hosted_agent_on_a_tool_loop_asks_once_for_an_approval()
     {
         await using var provider = Shop.Provider(Reply.ToolCall("refund", """{"cents":500}"""));

@@ -111,6 +111,26 @@ public sealed class When_a_provider_or_a_tool_fails
     }
 
     [Fact]
+    public async Task A_hosted_agent_does_not_talk_on_past_a_tool_that_stays_unavailable()
+    {
+        await using var provider = Shop.Provider(Reply.Of(new ToolCallItem("note"), new ToolCallItem("refund", """{"cents":5}""")));
+        var step = new AgentFramework.AIAgentStep<When_a_person_is_asked.Factory>(
+            new(context => new Microsoft.Agents.AI.ChatClientAgent(
+                context.Model(provider.Client(WireFormat.OpenAIChat)),
+                tools:
+                [
+                    Shop.Tool(context, "note", EffectClass.Idempotent, string () => throw new TransientFailure("Down.")),
+                    shop.RefundTool(context),
+                ]
+            ))
+        );
+
+        var failure = await Should.ThrowAsync<EffectFailure>(step.ExecuteAsync(new() { Prompt = "Go." }, new TestAgentContext(), default));
+
+        (failure.Code, shop.Refunds.Count, provider.Requests.Count).ShouldBe((ReasonCode.Degraded, 0, 1));
+    }
+
+    [Fact]
     public async Task A_failure_inside_a_tool_that_the_model_was_told_of_does_not_fail_the_step()
     {
         await using var provider = Shop.Provider(Reply.ToolCall("find"));

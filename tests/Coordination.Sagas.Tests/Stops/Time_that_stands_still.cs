@@ -43,12 +43,16 @@ public sealed class Time_that_stands_still
     [InlineData("tool:model", "model@1", true)]
     [InlineData("model:gpt-5", "model@1", true)]
     [InlineData("model:openai", "model@1", true)]
+    [InlineData("model:llm.example", "model@1", true)]
+    [InlineData("model:llm.example:8443/v1", "model@1", true)]
+    [InlineData("model:llm.example:443", "model@1", false)]
     [InlineData("model:gpt-5", "refund@1", false)]
     [InlineData("agent:other", "refund@1", false)]
     [InlineData("agent:other", "a\nagent:other@1", false)]
     public void Holds_up_single_calls_by_their_tool_or_model(string covers, string tool, bool isHeld)
     {
-        var args = tool == "model@1" ? StopPlaces.OfModel("gpt-5", "openai") : """[{"model":"gpt-5"}]"""u8.ToArray();
+        var asked = """{"model":"gpt-5","provider":"openai","endpoint":"llm.example:8443/v1"}"""u8.ToArray();
+        var args = tool == "model@1" ? asked : """[{"model":"gpt-5"}]"""u8.ToArray();
         var places = StopPlaces.Of("default", ["a"], Guid.Empty, Guid.Empty) + StopPlaces.OfCall(tool, args);
 
         (StopRules.Holding([Stop(covers, 0, null)], places, At(1)) is not null).ShouldBe(isHeld);

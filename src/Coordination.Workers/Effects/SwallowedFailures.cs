@@ -8,24 +8,30 @@ namespace Coordination.Workers;
 /// failure, and the agent's own code has not seen it. It is thrown again at the turn's later effects and at the next call of the model, so it ends the
 /// conversation and reaches the agent, which may catch it or let it suspend the step.
 /// </summary>
-internal sealed class TurnBackoffs(StepFailures failures)
+internal sealed class SwallowedFailures(StepFailures failures)
 {
     private readonly Lock gate = new();
-    private readonly List<(EffectFailure Backoff, FunctionInvocationContext Call)> backoffs = [];
+    private readonly List<(EffectFailure Failure, FunctionInvocationContext Call)> noted = [];
 
-    /// <summary>Notes an error of the current tool call, if it is a backoff.</summary>
-    public void Note(Exception error)
+    /// <summary>
+    /// A final failure ends the conversation, too. A hosted agent has no code of its own that could say what its result lacks, so its step will fail, and
+    /// further turns would only pay and act in vain.
+    /// </summary>
+    public bool IncludesFinalFailures { get; set; }
+
+    /// <summary>Notes a failure of the current tool call, if it must end the conversation.</summary>
+    public void Note(EffectFailure error)
     {
-        if (FunctionInvokingChatClient.CurrentContext is { } call && StepRest.PutOff(error) is { } backoff)
+        if (FunctionInvokingChatClient.CurrentContext is { } call && Ending(error) is { } failure)
         {
             lock (gate)
             {
-                backoffs.Add((backoff, call));
+                noted.Add((failure, call));
             }
         }
     }
 
-    /// <summary>Throws the backoff of an earlier call in the current turn, on which the current call may depend.</summary>
+    /// <summary>Throws the failure of an earlier call in the current turn, on which the current call may depend.</summary>
     public void ThrowIfEarlierInTurn()
     {
         if (FunctionInvokingChatClient.CurrentContext is { } now && EffectScope.Current is null)
@@ -33,31 +39,33 @@ internal sealed class TurnBackoffs(StepFailures failures)
             lock (gate)
             {
                 ThrowFirstOpen(
-                    backoffs
+                    noted
                         .Where(one => ReferenceEquals(one.Call.Messages, now.Messages) && one.Call.Iteration == now.Iteration)
                         .Where(one => one.Call.FunctionCallIndex < now.FunctionCallIndex)
-                        .Select(one => one.Backoff)
+                        .Select(one => one.Failure)
                 );
             }
         }
     }
 
-    /// <summary>Throws a backoff that a prompt reports as the result of a tool call.</summary>
+    /// <summary>Throws a failure that a prompt reports as the result of a tool call.</summary>
     public void ThrowIfToldIn(IList<ChatMessage> prompt) =>
         ThrowFirstOpen(
             prompt
                 .Reverse()
                 .TakeWhile(message => message.Role == ChatRole.Tool)
                 .SelectMany(message => message.Contents)
-                .Select(content => content is FunctionResultContent { Exception: { } error } ? StepRest.PutOff(error) : null)
+                .Select(content => content is FunctionResultContent { Exception: { } error } ? Ending(error) : null)
                 .OfType<EffectFailure>()
         );
 
+    private EffectFailure? Ending(Exception error) => StepRest.PutOff(error) ?? (IncludesFinalFailures ? error as EffectFailure : null);
+
     private void ThrowFirstOpen(IEnumerable<EffectFailure> candidates)
     {
-        if (candidates.FirstOrDefault(failures.IsOpen) is { } backoff)
+        if (candidates.FirstOrDefault(failures.IsOpen) is { } failure)
         {
-            ExceptionDispatchInfo.Throw(backoff);
+            ExceptionDispatchInfo.Throw(failure);
         }
     }
 }
