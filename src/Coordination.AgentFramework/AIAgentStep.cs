@@ -71,8 +71,9 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         !request.RequiresConfirmation
         || request.ToolCall switch
         {
-            FunctionCallContent call => context.Questions.Approve(call.Name, call.Arguments),
-            McpServerToolCallContent call => context.Questions.Approve($"{call.Name} of MCP server {call.ServerName}", call.Arguments),
+            FunctionCallContent call => context.Questions.Approve(call.Name, call.Arguments) is not null,
+            McpServerToolCallContent call => context.Questions.Approve($"{call.Name} of MCP server {call.ServerName}", call.Arguments)
+                is not null,
             var other => throw new PermanentFailure(
                 $"The agent asks to approve a {other.GetType().Name}, which cannot be shown to a person."
             ),

@@ -38,10 +38,8 @@ public abstract partial class AgentContext
             client.GetService<JournaledChatClient>() is null
                 ? new JournaledChatClient(client, Session, price) { OwnsInner = false }
                 : client,
-            function => new EffectFunction(function, new EffectTool(function.Name), decision: null, Session, reads)
-            {
-                IsKeyedByArguments = true,
-            },
+            Session,
+            reads,
             Questions.Approve
         );
     }
@@ -103,5 +101,9 @@ public abstract partial class AgentContext
         Func<T, string?>? check = null,
         ChatOptions? options = null,
         ModelPrice? price = null
-    ) => ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
+    )
+    {
+        Session.Values.Calling(PromptHash.OfLastText(messages));
+        return ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
+    }
 }

@@ -227,6 +227,7 @@ public abstract partial class AgentContext
             throw new ArgumentException("The name of a called run is 1 to 100 visible characters of ASCII without spaces.", nameof(name));
         }
 
+        SessionIfAny?.Values.Calling(Digest.Of(name));
         return StartAsync(name, plan, cancellationToken);
     }
 
@@ -240,9 +241,12 @@ public abstract partial class AgentContext
     /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
     /// <exception cref="RunFailure">The child run did not complete.</exception>
     /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="T"/>.</exception>
-    public async Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default)
+    public Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default) =>
+        OutputAsync<T>(name, CallAsync(name, Plan.Named(agentType).Step(agentType, agentType, input).Build(), cancellationToken));
+
+    private static async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
     {
-        var run = await CallAsync(name, Plan.Named(agentType).Step(agentType, agentType, input).Build(), cancellationToken);
+        var run = await child;
         return run.Outputs.Count != 1 ? throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid)
             : AgentValue.TryRead<T>(run.Outputs.Values.First(), $"runs.{name}", ReadRules.Tolerant, out var value, out var problem) ? value!
             : throw problem!;

@@ -46,18 +46,16 @@ internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> ans
     }
 
     /// <summary>
-    /// Asks whether a model may make one call. The question's id covers the arguments, so an approval never carries over to other arguments, and a second
-    /// equal call is a second question.
+    /// Asks whether a model may make one call. The question's id covers the arguments and the enclosing effect, so an approval never carries over to
+    /// another call, and a second equal call is a second question.
     /// </summary>
-    public bool Approve(string tool, IDictionary<string, object?>? arguments)
+    /// <returns>The call's number among equal ones, from 1; null if the person has rejected it.</returns>
+    public int? Approve(string tool, IDictionary<string, object?>? arguments)
     {
         var json = JsonSerializer.SerializeToElement(arguments?.ToDictionary() ?? [], ChatJson.Options);
         var call = $"{tool} with {Encoding.UTF8.GetString(CanonicalJson.Of(json))}";
-        var number = approvals.AddOrUpdate(call, 1, (_, before) => before + 1);
-        return Ask<bool>(
-            ApprovalPrefix + Digest.Of(call),
-            $"May the agent call {call}{(number == 1 ? "" : $" again (call {number})")}?",
-            openFor: null
-        );
+        var id = ApprovalPrefix + Digest.Of(call + EffectScope.Current?.Key);
+        var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
+        return Ask<bool>(id, $"May the agent call {call}{(number == 1 ? "" : $" again (call {number})")}?", openFor: null) ? number : null;
     }
 }

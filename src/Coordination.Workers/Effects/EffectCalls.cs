@@ -134,7 +134,7 @@ internal sealed class EffectCalls(
         {
             if (scope.SuspendedBy is { } signal)
             {
-                await SuspendedAsync(intent, scope, signal, escaped: !returned && Wraps(error, signal));
+                await SuspendedAsync(intent, scope, signal, escaped: !returned && SdkErrors.Wraps(error, signal));
                 ExceptionDispatchInfo.Throw(signal);
             }
 
@@ -164,11 +164,6 @@ internal sealed class EffectCalls(
             await ledger.SettleAsync(intent, outcome);
         }
     }
-
-    private static bool Wraps(Exception? error, Exception signal) =>
-        error is AggregateException several
-            ? several.InnerExceptions.Any(one => Wraps(one, signal))
-            : error is not null && (error == signal || Wraps(error.InnerException, signal));
 
     private JournalRecord Intention(EffectIntent intent) =>
         journal.Record(JournalKind.Intent, intent) with
@@ -219,6 +214,11 @@ internal sealed class EffectCalls(
         // A read that fails fast counts every refusal, also one that names a time.
         var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
         var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
+        if (status == EffectStatus.Unknown)
+        {
+            failures.MayHaveActed();
+        }
+
         var delay = DelayAfter(intent.Tool, state.Failures + 1, call.Number, verdict.RetryAfter);
         var again =
             status is EffectStatus.Retryable or EffectStatus.NotDone

@@ -12,6 +12,7 @@ internal sealed class EffectLedger(
     TakenValues values,
     KeptValues kept,
     QuestionIds questions,
+    Fallbacks fallbacks,
     StepFailures failures
 )
 {
@@ -22,8 +23,8 @@ internal sealed class EffectLedger(
     /// <summary>When this process began to act for the step; whoever acted before has stopped waiting by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
 
-    /// <summary>The tools that had succeeded when this attempt resumed, in the order of their first success.</summary>
-    public IReadOnlyList<string> ToolsBySuccess { get; private set; } = [];
+    /// <summary>The journal as this attempt found it.</summary>
+    public IReadOnlyList<JournalRecord> Resumed { get; private set; } = [];
 
     /// <summary>Whether the end of anything this step did outside is not known.</summary>
     public bool HasDoubt
@@ -62,10 +63,8 @@ internal sealed class EffectLedger(
         values.Replay(records);
         kept.Replay(records);
         questions.Replay(records);
-        ToolsBySuccess =
-        [
-            .. records.Where(r => r.Key is not null && r.Status == Words.Of(EffectStatus.Succeeded)).Select(r => r.Tool!).Distinct(),
-        ];
+        fallbacks.Replay(records);
+        Resumed = records;
     }
 
     /// <summary>Whether the attempt has read the journal. The first attempt of a step has nothing to read.</summary>

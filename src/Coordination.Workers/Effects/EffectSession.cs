@@ -26,12 +26,13 @@ internal sealed class EffectSession
         journal = new StepJournal(settings, records);
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter, Suspension);
-        Failures = new StepFailures(journal);
+        Fallbacks = new Fallbacks(journal);
+        Failures = new StepFailures(journal, Fallbacks);
         Swallowed = new SwallowedFailures(Failures);
         Models = new ModelSpending(settings, journal, Failures);
         Kept = new KeptValues(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
-        ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Failures);
+        ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Fallbacks, Failures);
         calls = new EffectCalls(settings, journal, ledger, Failures, Suspension);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
@@ -41,6 +42,8 @@ internal sealed class EffectSession
     public Suspension Suspension { get; }
 
     public SwallowedFailures Swallowed { get; }
+
+    public Fallbacks Fallbacks { get; }
 
     public QuestionIds QuestionIds { get; }
 
@@ -63,8 +66,8 @@ internal sealed class EffectSession
     /// <inheritdoc cref="ReplayGuard.Forgotten"/>
     public IReadOnlyList<string> Forgotten => replay.Forgotten;
 
-    /// <inheritdoc cref="EffectLedger.ToolsBySuccess"/>
-    public IReadOnlyList<string> ToolsBySuccess => ledger.ToolsBySuccess;
+    /// <inheritdoc cref="EffectLedger.Resumed"/>
+    public IReadOnlyList<JournalRecord> Resumed => ledger.Resumed;
 
     /// <summary>What has become of an effect so far; null if the step has never called it.</summary>
     public EffectState? Find(string key) => ledger.Find(key);
@@ -89,7 +92,18 @@ internal sealed class EffectSession
         EffectIntent.Of(tool.Under(settings.Order), args, settings.Tenant, settings.Order.RunId, StepOfKeys, decision);
 
     /// <summary>One effect, once.</summary>
-    public async Task<T> PerformAsync<T>(
+    public Task<T> PerformAsync<T>(
+        EffectIntent intent,
+        Func<string, CancellationToken, Task<T>> call,
+        Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe,
+        CallNotes<T>? notes
+    )
+    {
+        Values.Calling(intent.Key);
+        return RequestAsync(intent, call, probe, notes);
+    }
+
+    private async Task<T> RequestAsync<T>(
         EffectIntent intent,
         Func<string, CancellationToken, Task<T>> call,
         Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe,
@@ -121,6 +135,7 @@ internal sealed class EffectSession
         Task<EffectState> CarryOut() => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop));
         try
         {
+            Fallbacks.ThrowIfTaken(intent, Failures);
             var state = await underWay.JoinAsync(intent, () => Suspension.Activity.TrackAsync(intent.Key, CarryOut));
             replay.Received(state);
             return await ResultOfAsync<T>(intent, state);

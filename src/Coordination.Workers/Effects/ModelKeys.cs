@@ -31,7 +31,9 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         lock (gate)
         {
             var records = InOrder(hash)
-                .FindAll(call => !taken.Contains(call.Key) && (!legacyOnly || IsLegacy(call)) && IsSameModel(call, to));
+                .FindAll(call =>
+                    !taken.Contains(call.Key) && (!legacyOnly || IsLegacy(call)) && IsSameModel(call, to) && IsSameScope(call)
+                );
             var found =
                 records.Find(call => !unanswered.ContainsKey(call.Key) && IsSameEndpoint(call, to))
                 ?? records.Find(call => unanswered.GetValueOrDefault(call.Key) == to)
@@ -62,6 +64,10 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     }
 
     private IEnumerable<string> Keys(string hash) => Enumerable.Range(1, int.MaxValue - 1).Select(ordinal => keyOf(hash, ordinal));
+
+    /// <summary>A replay skips finished effects, so a call must not take the record of an equal call inside another effect.</summary>
+    private static bool IsSameScope(EffectState call) =>
+        ModelAddress.In(call.Args) is not { IsLegacy: false } || call.IntentDetail == NestedEffects.Detail(note: null, EffectScope.Current);
 
     private List<EffectState> InOrder(string hash)
     {

@@ -40,7 +40,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
     {
         lock (gate)
         {
-            unanswered.FindAll(one => one.Subject == subject).ForEach(one => failures.Handled(one.Failure));
+            unanswered.FindAll(one => one.Subject == subject).ForEach(one => failures.Replaced(one.Failure));
             unanswered.RemoveAll(one => one.Subject == subject);
         }
     }

@@ -4,8 +4,8 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Numbers the uses of one question id within an attempt, so that one answer does not approve several things. The first use is <c>id</c>, whatever its
-/// text. Each later use with another text is <c>id#2</c>, <c>id#3</c> and so on. Parallel branches may arrive in another order on a replay, so the
-/// journal records which text and which tool call had which number.
+/// text. Each later use with another text is <c>id#2</c>, <c>id#3</c> and so on. A replay skips the questions inside finished effects, and parallel
+/// tool calls may arrive in another order. So the journal records which text, effect and tool call had which number.
 /// </summary>
 /// <param name="journal">Null for an inline agent.</param>
 internal sealed class QuestionIds(StepJournal? journal)
@@ -20,7 +20,7 @@ internal sealed class QuestionIds(StepJournal? journal)
     /// <summary>The id under which this use of a question is asked and answered.</summary>
     public string Of(string id, string question)
     {
-        var (text, siblings) = (Digest.Of(question), ToolCall.SiblingIds);
+        var (text, effect, siblings) = (Digest.Of(question), EffectScope.Current?.Key ?? "-", ToolCall.SiblingIds);
         lock (gate)
         {
             var mine = used.FindAll(use => use.Id == id);
@@ -28,12 +28,14 @@ internal sealed class QuestionIds(StepJournal? journal)
             {
                 var free = recorded.FindAll(use => use.Id == id && !mine.Exists(other => other.Number == use.Number));
                 var number = free.Find(use => use.Text == text)?.Number ?? mine.Select(use => use.Number).DefaultIfEmpty().Max() + 1;
-                while (free.Exists(use => use.Number == number && use.Text != text && siblings.Contains(use.Call)))
+                while (
+                    free.Exists(use => use.Number == number && use.Text != text && (use.Effect != effect || siblings.Contains(use.Call)))
+                )
                 {
                     number++;
                 }
 
-                used.Add(found = new Use(id, number, text, ToolCall.CurrentId ?? "-") { HasSiblings = siblings.Count > 0 });
+                used.Add(found = new Use(id, number, text, effect, ToolCall.CurrentId ?? "-") { HasSiblings = siblings.Count > 0 });
             }
 
             return found.FullId;
@@ -46,11 +48,11 @@ internal sealed class QuestionIds(StepJournal? journal)
         lock (gate)
         {
             var mine = used.FindAll(use => use.Id == id);
-            if (mine.Exists(use => use.Number > 1 || use.HasSiblings))
+            if (mine.Exists(use => use.Number > 1 || use.Effect != "-" || use.HasSiblings))
             {
                 foreach (var use in mine.Where(use => !recorded.Contains(use with { HasSiblings = false })))
                 {
-                    journal?.AddLater(journal.Decision(Kind, $"{use.Number} {use.Text} {use.Call} {use.Id}"));
+                    journal?.AddLater(journal.Decision(Kind, $"{use.Number} {use.Text} {use.Effect} {use.Call} {use.Id}"));
                     Remember(use);
                 }
             }
@@ -63,9 +65,9 @@ internal sealed class QuestionIds(StepJournal? journal)
         {
             foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Key: null, Tool: Kind }))
             {
-                if (record.Detail?.Split(' ', 4) is [var number, var text, var call, var id])
+                if (record.Detail?.Split(' ', 5) is [var number, var text, var effect, var call, var id])
                 {
-                    Remember(new Use(id, int.Parse(number, CultureInfo.InvariantCulture), text, call));
+                    Remember(new Use(id, int.Parse(number, CultureInfo.InvariantCulture), text, effect, call));
                 }
             }
         }
@@ -77,7 +79,7 @@ internal sealed class QuestionIds(StepJournal? journal)
         recorded.Add(use with { HasSiblings = false });
     }
 
-    private sealed record Use(string Id, int Number, string Text, string Call)
+    private sealed record Use(string Id, int Number, string Text, string Effect, string Call)
     {
         public bool HasSiblings { get; init; }
 

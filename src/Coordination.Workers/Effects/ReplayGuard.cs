@@ -27,6 +27,7 @@ internal sealed class ReplayGuard(
 
     private readonly Lock gate = new();
     private readonly HashSet<string> requested = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> refusals = new(StringComparer.Ordinal);
     private readonly HashSet<string> received = new(StringComparer.Ordinal);
 
     /// <summary>The attempt and epoch that asked for the newest model answer which this attempt has received.</summary>
@@ -78,10 +79,10 @@ internal sealed class ReplayGuard(
             return;
         }
 
-        if (Answers(earlier).Any(answer => !answer.Allowed))
+        if (IsRefused(earlier, intent))
         {
             const string Refused =
-                "A person refused this call, because the step has already made an earlier call of the tool. The earlier call stands.";
+                "A person refused a further call of this tool, because the step has already made one. The earlier call stands.";
             await journal.AppendAsync(
                 journal.Record(JournalKind.Decision, intent) with
                 {
@@ -122,13 +123,34 @@ internal sealed class ReplayGuard(
                 && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
                 && StopPlaces.NameOfTool(effect.Tool) == StopPlaces.NameOfTool(intent.Tool.Id)
             );
-            return earlier.Count == 0 || IsAllowed(earlier) ? [] : earlier;
+            return earlier.Count == 0 || IsAllowed(earlier, intent) ? [] : earlier;
         }
     }
 
-    /// <summary>A person has seen exactly these earlier effects and allowed a new effect that this attempt has asked for.</summary>
-    private bool IsAllowed(IReadOnlyList<EffectState> earlier) =>
-        Answers(earlier).Any(answer => answer.Allowed && requested.Any(key => key[..KeyPrefix] == answer.NewKey));
+    /// <summary>
+    /// A person has seen exactly these earlier effects and allowed this new one. An allowance also covers the new effects that follow it, as when a step
+    /// skips finished work by a checkpoint, unless the person has refused one.
+    /// </summary>
+    private bool IsAllowed(IReadOnlyList<EffectState> earlier, EffectIntent intent) =>
+        Answers(earlier).Contains((intent.Key[..KeyPrefix], true))
+        || (Answers(earlier).All(answer => answer.Allowed) && Answers(earlier).Any(answer => IsRequested(answer.NewKey)));
+
+    /// <summary>
+    /// Each refusal covers one call of an attempt: the refused one or, if the model has worded it anew again, the one that comes in its place. Otherwise
+    /// such a model would have the person asked for ever.
+    /// </summary>
+    private bool IsRefused(IReadOnlyList<EffectState> earlier, EffectIntent intent)
+    {
+        lock (gate)
+        {
+            var refused = Answers(earlier).Where(answer => !answer.Allowed).Select(answer => answer.NewKey).ToList();
+            return refused.Contains(intent.Key[..KeyPrefix])
+                || refusals.ContainsValue(intent.Key)
+                || refused.Exists(key => !IsRequested(key) && refusals.TryAdd(key, intent.Key));
+        }
+    }
+
+    private bool IsRequested(string keyPrefix) => requested.Any(key => key.StartsWith(keyPrefix, StringComparison.Ordinal));
 
     /// <summary>What people have said about new effects beside these earlier ones.</summary>
     private IEnumerable<(string NewKey, bool Allowed)> Answers(IReadOnlyList<EffectState> earlier)

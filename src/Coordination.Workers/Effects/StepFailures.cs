@@ -3,7 +3,7 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>What did not succeed in this attempt, and what the agent has said about it: a step that claims to be complete without it is not.</summary>
-internal sealed class StepFailures(StepJournal journal)
+internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
 {
     private const int MostMissing = 20;
     private const string MissingSaid = "missing";
@@ -95,12 +95,25 @@ internal sealed class StepFailures(StepJournal journal)
         }
     }
 
-    /// <summary>The agent goes on with a result of an earlier attempt.</summary>
+    /// <summary>A call has ended without saying whether it was done, so it may have acted in the place of what has failed.</summary>
+    public void MayHaveActed()
+    {
+        lock (gate)
+        {
+            fallbacks.Followed(open.Values);
+        }
+    }
+
+    /// <summary>The agent goes on with a result, of this attempt or of an earlier one.</summary>
     public void Rely(EffectState state)
     {
         lock (gate)
         {
             working.Add(state.Tool);
+            if (state.Class != EffectClass.Pure || StopPlaces.IsModelCall(state.Tool))
+            {
+                fallbacks.Followed(open.Values);
+            }
         }
     }
 
@@ -109,7 +122,7 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            Remove(one => failure is null || IsSame(one, failure));
+            Remove(one => failure is null || IsSame(one, failure)).ForEach(fallbacks.Record);
             if (missing.Count < MostMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
@@ -119,12 +132,21 @@ internal sealed class StepFailures(StepJournal journal)
         journal.AddLater(journal.Decision(MissingSaid, journal.Sealed(what)) with { Code = failure?.Code ?? ReasonCode.Degraded });
     }
 
-    /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or another model has answered instead.</summary>
+    /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or it has become another call's failure.</summary>
     public void Handled(EffectFailure failure)
     {
         lock (gate)
         {
             Remove(one => IsSame(one, failure));
+        }
+    }
+
+    /// <summary>Another model has answered instead of the one that failed.</summary>
+    public void Replaced(EffectFailure failure)
+    {
+        lock (gate)
+        {
+            Remove(one => IsSame(one, failure)).ForEach(fallbacks.Record);
         }
     }
 
@@ -150,11 +172,10 @@ internal sealed class StepFailures(StepJournal journal)
         }
     }
 
-    private void Remove(Predicate<EffectFailure> which)
+    private List<EffectFailure> Remove(Predicate<EffectFailure> which)
     {
-        foreach (var key in open.Where(one => which(one.Value)).Select(one => one.Key).ToList())
-        {
-            open.Remove(key);
-        }
+        var removed = open.Where(one => which(one.Value)).ToList();
+        removed.ForEach(one => open.Remove(one.Key));
+        return removed.ConvertAll(one => one.Value);
     }
 }

@@ -3,19 +3,24 @@ using System.Globalization;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Time, ids and random numbers an agent takes from its context: a later attempt gets the same, in the same order. Each effect and each tool call has a
-/// sequence of its own, because a replay skips finished effects and runs parallel tool calls in any order.
+/// Time, ids and random numbers an agent takes from its context: a later attempt gets the same, in the same order. A replay skips finished effects and runs
+/// parallel branches in another order, so there is more than one sequence. Each effect and each tool call has its own. Elsewhere a value belongs to the
+/// last call that its branch has made through the context.
 /// </summary>
 internal sealed class TakenValues(StepJournal journal, Func<double> random, Suspension suspension)
 {
     private const string Time = "now";
     private const string Id = "id";
     private const string Number = "random";
+    private const string After = "after:";
+    private const string AtStart = After + "start";
 
     private readonly Lock gate = new();
+    private readonly AsyncLocal<Branch?> branch = new();
+    private readonly HashSet<string> reached = new(StringComparer.Ordinal) { AtStart };
 
-    /// <summary>By kind and sequence. Values without a sequence were recorded by an earlier release, and any caller takes them first.</summary>
-    private readonly Dictionary<(string Kind, string? Sequence), Queue<string>> earlier = [];
+    /// <summary>The recorded values that this attempt has not taken yet, oldest first. Those of an earlier release have no sequence.</summary>
+    private readonly LinkedList<(string Kind, string? Sequence, string Value)> earlier = [];
 
     public DateTimeOffset Now() =>
         DateTimeOffset.Parse(
@@ -29,6 +34,19 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     public double NextRandom() =>
         double.Parse(Take(Number, () => random().ToString("R", CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
 
+    /// <summary>
+    /// Notes a call of the current branch. It must be reached from the agent's code without an <c>async</c> method in between, which would undo the note
+    /// when it returns.
+    /// </summary>
+    public void Calling(string call)
+    {
+        branch.Value = new Branch(After + call, branch.Value);
+        lock (gate)
+        {
+            reached.Add(After + call);
+        }
+    }
+
     /// <summary>What earlier attempts took is given out again first.</summary>
     public void Replay(IEnumerable<JournalRecord> records)
     {
@@ -36,22 +54,18 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
         {
             foreach (var record in records.Where(r => r is { Kind: JournalKind.Decision, Key: null, Tool: Time or Id or Number }))
             {
-                if (!earlier.TryGetValue((record.Tool!, record.ArgsHash), out var values))
-                {
-                    earlier.Add((record.Tool!, record.ArgsHash), values = new Queue<string>());
-                }
-
-                values.Enqueue(record.Detail ?? "");
+                earlier.AddLast((record.Tool!, record.ArgsHash, record.Detail ?? ""));
             }
         }
     }
 
     private string Take(string kind, Func<string> make)
     {
-        var sequence = EffectScope.Current?.Key ?? ToolCall.CurrentId ?? "step";
+        var inside = EffectScope.Current?.Key ?? ToolCall.CurrentId;
+        var sequence = inside ?? branch.Value?.Sequence ?? AtStart;
         lock (gate)
         {
-            if ((Next(kind, null) ?? Next(kind, sequence)) is { } before)
+            if ((Next(kind, one => one is null || one == sequence) ?? (inside is null ? Next(kind, IsLeftOver) : null)) is { } before)
             {
                 return before;
             }
@@ -66,6 +80,37 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
         }
     }
 
-    private string? Next(string kind, string? sequence) =>
-        earlier.TryGetValue((kind, sequence), out var values) && values.TryDequeue(out var value) ? value : null;
+    /// <summary>The branch has made a call more or less than before, or one with other arguments. Its values must stay the same all the same.</summary>
+    private bool IsLeftOver(string? sequence)
+    {
+        var calls = branch.Value;
+        while (calls is not null && calls.Sequence != sequence)
+        {
+            calls = calls.Before;
+        }
+
+        return sequence!.StartsWith(After, StringComparison.Ordinal)
+            && (calls is not null || sequence == AtStart || !reached.Contains(sequence));
+    }
+
+    private string? Next(string kind, Func<string?, bool> fits)
+    {
+        for (var node = earlier.First; node is not null; node = node.Next)
+        {
+            if (node.Value.Kind == kind && fits(node.Value.Sequence))
+            {
+                earlier.Remove(node);
+                return node.Value.Value;
+            }
+        }
+
+        return null;
+    }
+
+    private sealed class Branch(string sequence, Branch? before)
+    {
+        public string Sequence => sequence;
+
+        public Branch? Before => before;
+    }
 }

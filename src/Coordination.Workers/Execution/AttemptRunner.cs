@@ -166,6 +166,7 @@ internal sealed class AttemptRunner(
                 attempt.Stopped
             )
         );
+        _ = StopIfSuspensionIsIgnoredAsync(attempt, session);
         if (await EndsInTimeAsync(execution, attempt.Stopped))
         {
             return (await execution, Task.CompletedTask);
@@ -176,11 +177,25 @@ internal sealed class AttemptRunner(
         {
             StopCause.CancelRequested => Stopped(StepExecutor.Cancelled with { Detail = Deaf }),
             StopCause.TimedOut => Stopped(StepExecutor.TimedOut with { Detail = Deaf }),
+            StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(
+                claim.Order,
+                signal,
+                attempt.Cause,
+                claim.ClaimedAt
+            ) ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
             _ => null,
         };
         return (answer, execution);
 
         StepAnswer Stopped(Verdict verdict) => StepExecutor.Fail(logger, agent, claim.Order, StepExecutor.Doubtful(verdict, session), null);
+    }
+
+    private static async Task StopIfSuspensionIsIgnoredAsync(Attempt attempt, EffectSession session)
+    {
+        await session.Suspension.Ignored;
+        // The calls in flight end first: the token would leave them in doubt. If the journal cannot be written, the attempt is stopped already.
+        await session.EndAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        attempt.Stop(StopCause.Suspended);
     }
 
     private const string Deaf = "The agent goes on although its cancellation token has fired; its worker has answered for it.";

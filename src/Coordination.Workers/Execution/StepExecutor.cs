@@ -74,17 +74,9 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         {
             return StepAnswer.LeftTo(new Needs(null, other.Definition));
         }
-        catch (InputRequiredException question) when (step is not null)
+        catch (Exception signal) when (Suspended(order, signal, cause(), now) is { } suspended)
         {
-            return StepAnswer.Asks(order, question);
-        }
-        catch (RunsAwaited waiting) when (cause() == StopCause.None)
-        {
-            return StepAnswer.Rests(waiting.From(now));
-        }
-        catch (StepHeld held) when (cause() == StopCause.None)
-        {
-            return StepAnswer.Rests(held.From(now));
+            return suspended;
         }
         catch (Exception exception)
         {
@@ -116,6 +108,16 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             };
         }
     }
+
+    /// <summary>How a signal suspends the attempt; null if it does not, for example because a vote cannot ask a question.</summary>
+    public static StepAnswer? Suspended(StepOrder order, Exception signal, StopCause cause, DateTimeOffset now) =>
+        (signal, cause) switch
+        {
+            (InputRequiredException question, _) when order is CarryOutOrder => StepAnswer.Asks(order, question),
+            (RunsAwaited waiting, StopCause.None or StopCause.Suspended) => StepAnswer.Rests(waiting.From(now)),
+            (StepHeld held, StopCause.None or StopCause.Suspended) => StepAnswer.Rests(held.From(now)),
+            _ => null,
+        };
 
     /// <summary>With what was too large for its message.</summary>
     private async Task<StepOrder> WholeAsync(StepOrder order, CancellationToken stop) =>
@@ -166,15 +168,27 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
                 _ => throw new ArgumentOutOfRangeException(nameof(order)),
             };
         }
-        catch (Exception)
+        catch (Exception error)
         {
+            if (context.Suspension.Signal is null && !stop.IsCancellationRequested)
+            {
+                effects?.Fallbacks.Revoke(error);
+            }
+
             await EndAsync(context, effects);
             throw;
         }
 
         await EndAsync(context, effects);
         // A step that has caught a failure and has not said what its result lacks did not succeed.
-        return effects?.Failures.Concealed is { } failure ? throw failure : answer;
+        if (effects?.Failures.Concealed is not { } failure)
+        {
+            return answer;
+        }
+
+        effects.Fallbacks.Revoke(failure);
+        await effects.FlushAsync();
+        throw failure;
     }
 
     /// <summary>Waits for the effects in flight. A suspension then replaces whatever the agent returned or threw.</summary>

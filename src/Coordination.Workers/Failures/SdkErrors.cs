@@ -29,6 +29,12 @@ internal static class SdkErrors
     public static Exception? CauseWithStatus(Exception? error) =>
         error is null || StatusOf(error) is not null ? error : CauseWithStatus(error.InnerException);
 
+    /// <summary>Whether an error is the cause, or has it anywhere among its inner exceptions.</summary>
+    public static bool Wraps(Exception? error, Exception cause) =>
+        error is AggregateException several
+            ? several.InnerExceptions.Any(one => Wraps(one, cause))
+            : error is not null && (error == cause || Wraps(error.InnerException, cause));
+
     /// <summary>Everything that several failures come to: an SDK's own tries, or work done side by side.</summary>
     public static IReadOnlyList<Exception> Each(AggregateException several) => several.Flatten().InnerExceptions;
 }

@@ -12,8 +12,11 @@ namespace Coordination.Workers;
 internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, RepeatedReads reads)
     : DelegatingAIFunction(inner)
 {
-    /// <summary>The tool declares no scope of its own: calls with different arguments are different effects.</summary>
-    public bool IsKeyedByArguments { get; init; }
+    /// <summary>
+    /// Set for a function that declares no scope. Its effects are told apart by all their arguments, and by how many equal calls a person has approved
+    /// before.
+    /// </summary>
+    public int? UndeclaredRepetition { get; init; }
 
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
     {
@@ -57,7 +60,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     {
         var isRead = tool.Class == EffectClass.Pure;
         var intent = session.Intent(tool, ToolArguments.Of(InnerFunction, arguments), isRead ? null : decision);
-        return isRead || IsKeyedByArguments ? session.KeyedByArguments(intent, repetition: 0) : intent;
+        return isRead || UndeclaredRepetition is not null ? session.KeyedByArguments(intent, UndeclaredRepetition ?? 0) : intent;
     }
 
     /// <summary>An earlier release answered a repeated read with its first result, and the prompts of a step that it began contain that.</summary>

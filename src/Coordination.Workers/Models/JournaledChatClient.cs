@@ -14,13 +14,19 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     /// <summary>Whether disposing this client disposes the provider's client.</summary>
     public bool OwnsInner { get; init; } = true;
 
-    public override async Task<ChatResponse> GetResponseAsync(
+    public override Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
+        session.Values.Calling(PromptHash.OfLastText(prompt));
+        return AnswerAsync(prompt, options, cancellationToken);
+    }
+
+    private async Task<ChatResponse> AnswerAsync(IList<ChatMessage> prompt, ChatOptions? options, CancellationToken cancellationToken)
+    {
         var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken);
         if (session.Models.HasUnanswered)
         {
@@ -105,12 +111,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
             options.ResponseFormat = format();
         }
 
-        return LegacyPrompts.Find(
-            prompt,
-            options,
-            session.ToolsBySuccess,
-            hash => session.ModelKeys.TakeRecorded(hash, to, legacyOnly: true)
-        );
+        return LegacyPrompts.Find(prompt, options, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, to, legacyOnly: true));
     }
 
     /// <summary>The address comes first, and stays where the prompt is too long: stops find the call by it.</summary>

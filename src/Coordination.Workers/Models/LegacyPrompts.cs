@@ -15,12 +15,12 @@ internal static class LegacyPrompts
     /// <summary>The first record that <paramref name="take"/> finds under a legacy hash of the prompt.</summary>
     /// <param name="prompt">As this release sends it.</param>
     /// <param name="options">With the response format that the earlier release sent.</param>
-    /// <param name="toolsBySuccess">The tools in the order of their first success. With parallel calls, any prefix may have been told.</param>
+    /// <param name="journal">The step's records, whose order tells what had succeeded before each failure.</param>
     /// <param name="take">Looks for the record of a hash.</param>
     public static ModelKey? Find(
         IList<ChatMessage> prompt,
         ChatOptions? options,
-        IReadOnlyList<string> toolsBySuccess,
+        IReadOnlyList<JournalRecord> journal,
         Func<string, ModelKey?> take
     )
     {
@@ -33,15 +33,7 @@ internal static class LegacyPrompts
             )
             .Where(one => one.Told?.Cause is not null)
             .ToList();
-        var prefixes = Enumerable
-            .Range(0, toolsBySuccess.Count + 1)
-            .Select(IReadOnlyList<string> (count) => [.. toolsBySuccess.Take(count).Order(StringComparer.Ordinal)])
-            .ToList();
-        var choices = failures.ConvertAll(
-            IReadOnlyList<IReadOnlyList<string>> (one) =>
-                one.Told!.LegacyStillWorks is { } known ? [known] : [one.Told.Cause!.StillWorks, .. prefixes]
-        );
-        foreach (var variant in Product(choices).Take(MaxVariants))
+        foreach (var variant in Variants([.. failures.Select(one => one.Told!)], journal).Take(MaxVariants))
         {
             foreach (var ((_, json), stillWorks) in failures.Zip(variant))
             {
@@ -64,6 +56,39 @@ internal static class LegacyPrompts
 
     public static ChatResponseFormat FormatOf<T>() =>
         ChatResponseFormat.ForJsonSchema(JsonSerializer.SerializeToElement(AgentJson.SchemaOf<T>()), typeof(T).Name);
+
+    /// <summary>
+    /// What the failures may have told, the likeliest first: the tools that had succeeded in this attempt (serial calls), those before the failure in the
+    /// journal (parallel calls), and then any others that had succeeded at some moment.
+    /// </summary>
+    private static IEnumerable<IEnumerable<IReadOnlyList<string>>> Variants(
+        List<ToolFailure> failures,
+        IReadOnlyList<JournalRecord> journal
+    )
+    {
+        static IReadOnlyList<string> Sorted(IEnumerable<string> tools) => [.. tools.Order(StringComparer.Ordinal)];
+        static IEnumerable<string> Succeeded(IEnumerable<JournalRecord> records) =>
+            records
+                .Where(record => record.Key is not null && record.Status == Words.Of(EffectStatus.Succeeded))
+                .Select(record => record.Tool!)
+                .Distinct();
+        IReadOnlyList<string> ByJournal(ToolFailure told) =>
+            Sorted(Succeeded(journal.TakeWhile(record => record.Key != told.Cause!.Key || record.Code != told.Code)));
+
+        yield return failures.ConvertAll(told => told.LegacyStillWorks ?? told.Cause!.StillWorks);
+        if (failures.TrueForAll(told => told.LegacyStillWorks is not null))
+        {
+            yield break;
+        }
+
+        yield return failures.ConvertAll(told => told.LegacyStillWorks ?? ByJournal(told));
+        var tools = Succeeded(journal).ToList();
+        var prefixes = Enumerable.Range(0, tools.Count + 1).Select(count => Sorted(tools.Take(count))).ToList();
+        foreach (var variant in Product(failures.Select(told => told.LegacyStillWorks is { } known ? [known] : prefixes)))
+        {
+            yield return variant;
+        }
+    }
 
     private static IEnumerable<IEnumerable<T>> Product<T>(IEnumerable<IReadOnlyList<T>> choices) =>
         choices.Aggregate<IReadOnlyList<T>, IEnumerable<IEnumerable<T>>>(

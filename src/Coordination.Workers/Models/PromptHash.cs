@@ -53,6 +53,9 @@ internal static class PromptHash
     /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>
     public static string OfMessages(IList<ChatMessage> prompt) => Hash(Basic(prompt, options: null));
 
+    /// <summary>Tells the calls of parallel branches apart, at little cost.</summary>
+    public static string OfLastText(IEnumerable<ChatMessage> prompt) => Digest.Of(prompt.LastOrDefault()?.Text ?? "");
+
     public static IEnumerable<JsonObject> ContentsOf(JsonObject basic) =>
         basic["messages"]!.AsArray().SelectMany(message => message?["contents"]?.AsArray() ?? []).OfType<JsonObject>();
 

@@ -13,6 +13,8 @@ internal static class RecordedAnswer
 {
     private const string Items = "coordination:providerItems";
 
+    private static readonly JsonSerializerOptions AsStored = new() { Encoder = AgentJson.Options.Encoder };
+
     public static JsonElement Write(ChatResponse response)
     {
         var answer = JsonSerializer.SerializeToNode(response, ChatJson.Options)!.AsObject();
@@ -20,7 +22,7 @@ internal static class RecordedAnswer
         if (items.Any(item => item is not null))
         {
             answer[Items] = items;
-            var whole = JsonSerializer.SerializeToElement(answer, AgentJson.Options);
+            var whole = JsonSerializer.SerializeToElement(answer, AsStored);
             if (JsonMarshal.GetRawUtf8Value(whole).Length <= BodyLimits.Most)
             {
                 return whole;

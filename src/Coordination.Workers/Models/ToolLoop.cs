@@ -10,16 +10,18 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 {
     private const string Rejected = "A person rejected this call. It was not made.";
 
-    private readonly Func<AIFunction, AIFunction> journal;
-    private readonly Func<string, IDictionary<string, object?>, bool> approve;
+    private readonly EffectSession session;
+    private readonly RepeatedReads reads;
+    private readonly Func<string, IDictionary<string, object?>, int?> approve;
 
     /// <param name="model">The journaled model.</param>
-    /// <param name="journal">Makes an effect of a function that is none yet.</param>
-    /// <param name="approve">Asks a person about a call, given its name and arguments.</param>
-    public ToolLoop(IChatClient model, Func<AIFunction, AIFunction> journal, Func<string, IDictionary<string, object?>, bool> approve)
+    /// <param name="session">The attempt's effects.</param>
+    /// <param name="reads">The attempt's reads by models.</param>
+    /// <param name="approve">Asks a person about a call. Returns its number among equal calls, or null if the person has rejected it.</param>
+    public ToolLoop(IChatClient model, EffectSession session, RepeatedReads reads, Func<string, IDictionary<string, object?>, int?> approve)
         : base(model)
     {
-        (this.journal, this.approve) = (journal, approve);
+        (this.session, this.reads, this.approve) = (session, reads, approve);
         MaximumConsecutiveErrorsPerRequest = 0;
     }
 
@@ -27,7 +29,12 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => base.GetResponseAsync(messages, WithApprovals(options), cancellationToken);
+    )
+    {
+        List<ChatMessage> prompt = [.. messages];
+        session.Values.Calling(PromptHash.OfLastText(prompt));
+        return base.GetResponseAsync(prompt, WithApprovals(options), cancellationToken);
+    }
 
     public override IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
@@ -37,19 +44,25 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
     protected override ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
     {
+        var repetition = 0;
         if (context.Function is AwaitsApproval awaiting)
         {
-            if (!approve(context.Function.Name, context.Arguments))
+            if (approve(context.Function.Name, context.Arguments) is not { } number)
             {
                 return ValueTask.FromResult<object?>(Rejected);
             }
 
-            context.Function = awaiting.Function;
+            // A person who approves an equal call a second time wants it made a second time.
+            (context.Function, repetition) = (awaiting.Function, number - 1);
         }
 
         if (context.Function.GetService<EffectFunction>() is null)
         {
-            context.Function = journal(context.Function);
+            var tool = new EffectTool(context.Function.Name, EffectClass.Irreversible);
+            context.Function = new EffectFunction(context.Function, tool, decision: null, session, reads)
+            {
+                UndeclaredRepetition = repetition,
+            };
         }
 
         return base.InvokeFunctionAsync(context, cancellationToken);
@@ -57,19 +70,17 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
     private ChatOptions? WithApprovals(ChatOptions? options)
     {
-        // Agent Framework registers its agent's tools here as well. The requests for approval then reach the hosted agent's step, which asks.
-        if (options?.Tools?.Any(RequiresApproval) != true || AdditionalTools?.Any(RequiresApproval) == true)
-        {
-            return options;
-        }
-
-        options = options.Clone();
-        options.Tools =
-        [
-            .. options.Tools!.Select(tool => tool is AIFunction function && RequiresApproval(tool) ? new AwaitsApproval(function) : tool),
-        ];
+        // Agent Framework registers its agent's tools here, too.
+        AdditionalTools = Awaiting(AdditionalTools);
+        options = options?.Clone();
+        options?.Tools = Awaiting(options.Tools);
         return options;
     }
+
+    private static IList<AITool>? Awaiting(IList<AITool>? tools) =>
+        tools?.Any(RequiresApproval) != true
+            ? tools
+            : [.. tools.Select(tool => tool is AIFunction function && RequiresApproval(tool) ? new AwaitsApproval(function) : tool)];
 
     private static bool RequiresApproval(AITool tool) => tool.GetService<ApprovalRequiredAIFunction>() is not null;
 

@@ -12,4 +12,7 @@ internal enum StopCause
 
     /// <summary>This process ends: the claim is handed back.</summary>
     Shutdown,
+
+    /// <summary>The attempt is suspended, and its agent keeps catching the signal instead of ending.</summary>
+    Suspended,
 }

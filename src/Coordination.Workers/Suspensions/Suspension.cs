@@ -11,9 +11,20 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class Suspension(TimeProvider time)
 {
+    private const int MaxSignals = 2_000;
+
+    /// <summary>Parallel branches run into the signal soon after it was raised. So many throws after this time come from a loop.</summary>
+    private static readonly (TimeSpan After, int Throws) Looping = (TimeSpan.FromSeconds(1), 3);
+
     private readonly Lock gate = new();
     private readonly List<Exception> signals = [];
+    private readonly TaskCompletionSource ignored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long? raisedAt;
+    private int lateThrows;
     private bool agentReturned;
+
+    /// <summary>Completes when the agent keeps running into the signal, as a loop that retries every exception does. Its worker then ends the attempt.</summary>
+    public Task Ignored => ignored.Task;
 
     /// <summary>What the attempt is doing, which decides when a wait for a child run suspends it.</summary>
     public AttemptActivity Activity { get; } = new(time);
@@ -58,10 +69,13 @@ internal sealed class Suspension(TimeProvider time)
                 return signal;
             }
 
-            signals.Add(signal);
+            if (signals.Count < MaxSignals)
+            {
+                signals.Add(signal);
+            }
         }
 
-        EffectScope.Current?.Suspend(signal);
+        Throwing(signal);
         return signal;
     }
 
@@ -69,8 +83,20 @@ internal sealed class Suspension(TimeProvider time)
     {
         if (BlocksCaller && Signal is { } signal)
         {
-            EffectScope.Current?.Suspend(signal);
+            Throwing(signal);
             throw signal;
+        }
+    }
+
+    private void Throwing(Exception signal)
+    {
+        EffectScope.Current?.Suspend(signal);
+        lock (gate)
+        {
+            if (time.GetElapsedTime(raisedAt ??= time.GetTimestamp()) >= Looping.After && ++lateThrows >= Looping.Throws)
+            {
+                ignored.TrySetResult();
+            }
         }
     }
 

@@ -58,6 +58,30 @@ public sealed class The_short_forms
     }
 
     [Fact]
+    public async Task An_additional_tool_is_approved_and_made_once_for_each_of_two_equal_calls()
+    {
+        await using var provider = Shop.Provider(Reply.ToolCall("tip", """{"cents":1}"""), Reply.ToolCall("tip", """{"cents":1}"""));
+        Task<ChatResponse> TalkAsync(AgentContext context)
+        {
+            var loop = context.ToolLoop(provider.Client(WireFormat.OpenAIChat));
+            loop.AdditionalTools = [new ApprovalRequiredAIFunction(AIFunctionFactory.Create(shop.Pay, "tip"))];
+            return loop.GetResponseAsync("Go.");
+        }
+
+        var context = new TestAgentContext();
+        for (var call = 0; call < 2; call++)
+        {
+            context = await context.NextAttemptAsync(
+                (await Should.ThrowAsync<InputRequiredException>(TalkAsync(context))).QuestionId,
+                true
+            );
+        }
+
+        await TalkAsync(context);
+        shop.Refunds.ShouldBe([1, 1]);
+    }
+
+    [Fact]
     public async Task A_hosted_agent_on_a_tool_loop_asks_once_for_an_approval()
     {
         await using var provider = Shop.Provider(Reply.ToolCall("refund", """{"cents":500}"""));

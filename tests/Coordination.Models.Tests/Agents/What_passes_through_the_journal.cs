@@ -48,6 +48,19 @@ public sealed class What_passes_through_the_journal
         provider.Requests.Count.ShouldBe(4);
     }
 
+    [Theory, InlineData(WireFormat.OpenAIChat), InlineData(WireFormat.OpenAIResponses)]
+    public async Task Arguments_with_a_doubled_member_do_not_fail_the_step(WireFormat format)
+    {
+        await using var provider = Shop.Provider(
+            Reply.ToolCall("find", """{"id":1,"id":2,"more":{"a":1,"a":2}}"""),
+            Reply.ToolCall("wait")
+        );
+        await ResumeAsync(provider, provider.Client(format), context => Shop.Tool(context, "find", EffectClass.Pure, (int id) => id));
+
+        provider.Requests[^1].ToolCalls[0].Result.ShouldBe("2");
+        provider.Requests.Count.ShouldBe(3);
+    }
+
     [Fact]
     public async Task A_fresh_answer_has_the_SDKs_own_response()
     {

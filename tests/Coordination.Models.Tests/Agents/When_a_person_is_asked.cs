@@ -41,6 +41,33 @@ public sealed class When_a_person_is_asked
     }
 
     [Fact]
+    public async Task An_answer_inside_a_finished_effect_does_not_approve_the_next_one()
+    {
+        async Task WorkAsync(AgentContext context)
+        {
+            foreach (var cents in new[] { 5, 900_000 })
+            {
+                await context.Effect(
+                    Shop.Refund,
+                    new { cents },
+                    (_, _) => Task.FromResult(context.Ask<bool>("approve", $"Pay {cents}?") ? shop.Pay(cents) : "")
+                );
+                context.Ask<bool>("next", "Go on?");
+            }
+        }
+
+        var (context, asked) = (Shop.Context(out var answer), new List<string>());
+        for (var attempt = 0; attempt < 3; attempt++, context = await context.NextAttemptAsync())
+        {
+            asked.Add((await Should.ThrowAsync<InputRequiredException>(WorkAsync(context))).QuestionId);
+            answer(asked[^1], true);
+        }
+
+        asked.ShouldBe(["approve", "next", "approve#2"]);
+        shop.Refunds.ShouldBe([5]);
+    }
+
+    [Fact]
     public void The_first_use_of_an_id_matches_whatever_its_text() =>
         TestAgentContext.WithAnswer("go", true).Ask<bool>("go", $"Pay now, at {Guid.NewGuid()}?").ShouldBeTrue();
 

@@ -95,6 +95,153 @@ public sealed class When_a_step_resumes
         (await WorkAsync(await context.NextAttemptAsync())).ShouldBe(first);
     }
 
+    [Fact]
+    public async Task Parallel_branches_keep_their_own_ids_and_a_changed_read_does_not_change_the_next_id()
+    {
+        static async Task<Guid[]> IdsAsync(AgentContext context)
+        {
+            async Task<Guid> BranchAsync(int delay)
+            {
+                await context.Read(
+                    "wait",
+                    new { delay },
+                    async token =>
+                    {
+                        await Task.Delay(delay, token);
+                        return 0;
+                    }
+                );
+                return context.NewId();
+            }
+
+            var ids = await Task.WhenAll(BranchAsync(100), BranchAsync(1));
+            await context.Read("poll", new { context.Attempt }, _ => Task.FromResult(0));
+            return [.. ids, context.NewId()];
+        }
+
+        var context = new TestAgentContext();
+        var first = await IdsAsync(context);
+
+        (await IdsAsync(await context.NextAttemptAsync())).ShouldBe(first);
+    }
+
+    [Fact]
+    public async Task Equal_prompts_inside_two_effects_keep_their_own_answers()
+    {
+        var answers = 0;
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text($"answer {++answers}"));
+        Task<string> DraftAsync(AgentContext context, string tool) =>
+            context.Effect(
+                tool,
+                EffectClass.Keyed,
+                null,
+                async (_, _) => (await context.Ask(provider.Client(WireFormat.OpenAIChat), Shop.Prompt)).Text
+            );
+        var context = new TestAgentContext();
+        await DraftAsync(context, "first");
+
+        context = await context.NextAttemptAsync();
+
+        (await DraftAsync(context, "first"), await DraftAsync(context, "second")).ShouldBe(("answer 1", "answer 2"));
+    }
+
+    [Theory, InlineData(false, "bank B"), InlineData(true, "bank A")]
+    public async Task A_backoff_that_the_agent_did_not_wait_for_is_replayed_unless_it_lets_it_pass(bool rethrows, string paidAt)
+    {
+        var (calls, paid) = (0, new List<string>());
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(async context =>
+        {
+            Task PayAsync(string bank) =>
+                context.Effect(
+                    bank,
+                    EffectClass.Keyed,
+                    null,
+                    (_, _) =>
+                    {
+                        paid.Add(++calls > 1 ? bank : throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromSeconds(5.5) });
+                        return Task.CompletedTask;
+                    }
+                );
+            try
+            {
+                await PayAsync("bank A");
+            }
+            catch (EffectFailure failure)
+            {
+                context.Missing("the cheaper bank", failure);
+                if (rethrows)
+                {
+                    throw;
+                }
+
+                await PayAsync("bank B");
+            }
+
+            return $"{context.Ask<bool>("go", "Go on?")}";
+        });
+        await embedded.QuestionAsync(run);
+        // A wait of less than five seconds is spent in the slot, and then the call is made.
+        await Task.Delay(rethrows ? 0 : 1_000);
+
+        await embedded.AnswerAsync(run, true);
+
+        (await embedded.OutputAsync(run)).ShouldBe("True");
+        paid.ShouldBe([paidAt]);
+    }
+
+    [Fact]
+    public async Task A_backoff_in_whose_place_the_agent_did_nothing_is_tried_again_after_its_failure()
+    {
+        var calls = 0;
+        await using var embedded = await Embedded.StartAsync();
+        var run = await embedded.SubmitAsync(async context =>
+        {
+            try
+            {
+                return await context.Read(
+                    "rate",
+                    null,
+                    _ =>
+                        ++calls > 1
+                            ? Task.FromResult("1.1")
+                            : throw new TransientFailure("Busy.") { RetryAfter = TimeSpan.FromSeconds(5.5) }
+                );
+            }
+            catch (EffectFailure failure)
+            {
+                context.Missing("the rate", failure);
+                throw new TransientFailure("No other source either.") { RetryAfter = TimeSpan.FromSeconds(1) };
+            }
+        });
+
+        (await embedded.OutputAsync(run)).ShouldBe("1.1");
+    }
+
+    [Fact]
+    public async Task A_refusal_of_one_diverged_call_does_not_refuse_another()
+    {
+        await using var provider = ScriptedProvider.Start(request =>
+            request.UserTexts[0] == "It is 12:01"
+                ? (request.AssistantTurns == 0 ? Reply.ToolCall("refund", """{"cents":500}""") : Reply.Text("Done."))
+                : Reply.ToolCall(
+                    "refund",
+                    request.AssistantTurns == 0 ? $$"""{"cents":{{request.UserTexts[0][^1]}}}""" : """{"cents":80}"""
+                )
+        );
+        var context = Shop.Context(out var answer);
+        await TalkWithClockAsync(context, provider, clock: 1);
+        context = await context.NextAttemptAsync();
+        answer((await Should.ThrowAsync<InputRequiredException>(TalkWithClockAsync(context, provider, clock: 2))).QuestionId, false);
+
+        var next = await Should.ThrowAsync<InputRequiredException>(
+            TalkWithClockAsync(await context.NextAttemptAsync(), provider, clock: 3)
+        );
+
+        next.Question.ShouldContain("""New call: {"cents":80}""");
+        shop.Refunds.ShouldBe([500]);
+    }
+
     [Theory, InlineData("another model"), InlineData("another endpoint")]
     public async Task A_fallback_gets_the_same_prompt_and_its_answer_is_the_result(string fallbackIs)
     {

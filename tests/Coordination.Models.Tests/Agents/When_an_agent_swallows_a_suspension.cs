@@ -3,6 +3,7 @@ using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
@@ -46,6 +47,30 @@ public sealed class When_an_agent_swallows_a_suspension
 
         (await embedded.OutputAsync(run)).ShouldBe("declined");
         shop.Refunds.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_loop_that_retries_every_exception_is_ended_and_its_question_is_asked()
+    {
+        await using var embedded = await Embedded.StartAsync(services =>
+            services.ConfigureWorkers(options => options.CancelGrace = TimeSpan.FromMilliseconds(100))
+        );
+        using var over = new CancellationTokenSource();
+        var run = await embedded.SubmitAsync(async context =>
+        {
+            string? name;
+            while ((name = await Shop.SwallowAsync(() => Task.FromResult<string?>(context.Ask<string>("name", "Who?")), null)) is null)
+            {
+                await Task.Delay(100, over.Token);
+            }
+
+            return name;
+        });
+
+        await embedded.AnswerAsync(run, "Ada");
+
+        (await embedded.OutputAsync(run)).ShouldBe("Ada");
+        await over.CancelAsync();
     }
 
     [Fact]

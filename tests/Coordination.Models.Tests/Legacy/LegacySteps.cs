@@ -20,6 +20,7 @@ internal sealed class LegacySteps
         "truncated",
         "serial-tools",
         "parallel-tools",
+        "many-failures",
         "contents",
         "two-models",
     ];
@@ -45,6 +46,11 @@ internal sealed class LegacySteps
                     new ToolCallItem("find")
                 ),
                 ("parallel-tools", 0) => Reply.Of(new ToolCallItem("stock"), new ToolCallItem("find", """{"order":7}""")),
+                ("many-failures", 0) => Reply.Of([
+                    .. Enumerable.Range(1, 5).Select(n => new ToolCallItem("late", $$"""{"ms":{{n * 400}}}""")),
+                    new ToolCallItem("photo"),
+                    new ToolCallItem("slow", """{"ms":1000}"""),
+                ]),
                 ("contents", 0) => Reply.Of(
                     new ReasoningItem("Look."),
                     new ToolCallItem("photo"),
@@ -69,7 +75,7 @@ internal sealed class LegacySteps
             "nested-fault" => $"{(await context.Ask<Bill>(model, prompt)).Amounts[0]}",
             "two-models" => (await context.Ask(client(WireFormat.OpenAIChat, "a"), prompt)).Text
                 + (await context.Ask(client(WireFormat.OpenAIChat, "b"), prompt)).Text,
-            _ => await Shop.TalkAsync(context, model, Tools(context), name, parallel: name == "parallel-tools"),
+            _ => await Shop.TalkAsync(context, model, Tools(context), name, parallel: name is "parallel-tools" or "many-failures"),
         };
     }
 
@@ -86,6 +92,17 @@ internal sealed class LegacySteps
                 {
                     await Task.Delay(200);
                     throw new PermanentFailure("Unknown item.");
+                }
+            ),
+            Shop.Tool(context, "slow", EffectClass.Pure, (int ms) => Task.Delay(ms)),
+            Shop.Tool(
+                context,
+                "late",
+                EffectClass.Pure,
+                async Task<string> (int ms) =>
+                {
+                    await Task.Delay(ms);
+                    throw new PermanentFailure("Too late.");
                 }
             ),
             Shop.RefundTool(context),

@@ -1,0 +1,101 @@
+using System.Globalization;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// The backoffs that an agent did not wait for. It has gone another way, for example paid at another bank, so a replay must meet the same failure
+/// instead of making the call whose time has come by then.
+/// </summary>
+internal sealed class Fallbacks(StepJournal journal)
+{
+    private const string Taken = "fallback";
+    private const string Revoked = "fallback-revoked";
+
+    private readonly Lock gate = new();
+    private readonly List<JournalRecord> earlier = [];
+    private readonly HashSet<EffectFailure> recorded = [];
+    private readonly HashSet<EffectFailure> followed = [];
+
+    /// <summary>The agent goes on without the call that has failed.</summary>
+    public void Record(EffectFailure failure)
+    {
+        lock (gate)
+        {
+            if (failure is { Retryable: true, Key: { } key } && recorded.Add(failure))
+            {
+                var wait = (long?)failure.RetryAfter?.TotalMilliseconds;
+                journal.AddLater(journal.Decision(Taken, failure.Detail ?? "") with { ArgsHash = $"{key} {wait}", Code = failure.Code });
+            }
+        }
+    }
+
+    /// <summary>The attempt has made an effect or got a model's answer after these failures, and after all that are recorded.</summary>
+    public void Followed(IEnumerable<EffectFailure> open)
+    {
+        lock (gate)
+        {
+            followed.UnionWith(open.Concat(recorded));
+        }
+    }
+
+    /// <summary>
+    /// The attempt has failed. The next one makes the calls whose failure the agent has let pass after all, and those in whose place it has done nothing.
+    /// </summary>
+    public void Revoke(Exception error)
+    {
+        lock (gate)
+        {
+            foreach (var failure in recorded.Where(failure => !followed.Contains(failure) || SdkErrors.Wraps(error, failure)).ToList())
+            {
+                recorded.Remove(failure);
+                journal.AddLater(journal.Decision(Revoked, failure.Tool) with { ArgsHash = $"{failure.Key} " });
+            }
+        }
+    }
+
+    /// <summary>Throws the failure that this request of the effect met in an earlier attempt, if the agent went on without it.</summary>
+    public void ThrowIfTaken(EffectIntent intent, StepFailures failures)
+    {
+        JournalRecord? taken;
+        lock (gate)
+        {
+            if ((taken = earlier.Find(record => IsAbout(record, intent.Key))) is null)
+            {
+                return;
+            }
+
+            earlier.Remove(taken);
+        }
+
+        TimeSpan? wait = long.TryParse(taken.ArgsHash.AsSpan(intent.Key.Length + 1), CultureInfo.InvariantCulture, out var ms)
+            ? TimeSpan.FromMilliseconds(ms)
+            : null;
+        var failure = failures.Of(intent, taken.Code!, retryable: true, wait, taken.Detail is { Length: > 0 } detail ? detail : null);
+        lock (gate)
+        {
+            recorded.Add(failure);
+        }
+
+        throw failure;
+    }
+
+    public void Replay(IEnumerable<JournalRecord> records)
+    {
+        lock (gate)
+        {
+            foreach (var record in records.Where(record => record is { Kind: JournalKind.Decision, Key: null, Tool: Taken or Revoked }))
+            {
+                if (record.Tool == Taken)
+                {
+                    earlier.Add(record);
+                }
+                else if (earlier.FindLastIndex(taken => IsAbout(taken, record.ArgsHash!)) is >= 0 and var last)
+                {
+                    earlier.RemoveAt(last);
+                }
+            }
+        }
+    }
+
+    private static bool IsAbout(JournalRecord record, string key) => record.ArgsHash!.StartsWith(key, StringComparison.Ordinal);
+}
