@@ -38,7 +38,7 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     public bool IsForTests => Mark == Commands;
 
     /// <summary>A whole program of C#, not a part of one.</summary>
-    public bool IsProgram => Mark == "csharp" && Text.StartsWith("using ", StringComparison.Ordinal);
+    public bool IsProgram => Mark == "csharp" && Text.Split('\n')[0].Split(' ') is ["using", [.., ';']];
 
     /// <summary>The file that the block is the content of, if the line above names one first.</summary>
     public string? FileName { get; private init; }
