@@ -26,6 +26,9 @@ public sealed class What_commands_print(Served served)
         await BallotsAsync();
         await DeadLettersAsync();
         await PrintAsync("audit list");
+        await PrintAsync("agents show", "clerk");
+        await StopsAsync();
+        await TeamsAsync();
 
         Released.ShouldStand("json-outputs.txt", printed.SelectMany(each => JsonItems.Of(each.Key, each.Value)));
     }
@@ -35,6 +38,7 @@ public sealed class What_commands_print(Served served)
         var failing = JsonSerializer.Serialize(Fleet.Fails, Contracts.ContractJson.Options);
         var failed = await PrintAsync("submit", "- --scope ticket/4711 --wait", input: failing);
         await PrintAsync("runs show", $"{failed.GetProperty("runId")} --history");
+        await PrintAsync("runs again", $"{failed.GetProperty("runId")} --force");
         // The second joins the first, which waits.
         for (var i = 0; i < 2; i++)
             await PrintAsync("submit", "- --scope order/7", input: Served.Plan("asker"));
@@ -75,6 +79,25 @@ public sealed class What_commands_print(Served served)
         await PrintAsync("ballots verify", $"{ballot}");
         foreach (var file in new[] { "refund.json", "refund-weighted.json" })
             await PrintAsync("ballots simulate", Path.Combine(Released.PathOf(""), "../../../../docs/examples", file));
+    }
+
+    private async Task StopsAsync()
+    {
+        var stopped = await PrintAsync("stop", "tool voucher --note \"printed twice\" --for 600");
+        await PrintAsync("stops");
+        await PrintAsync("resume", $"{stopped.GetProperty("stop").GetProperty("id")}");
+        await PrintAsync("stops", "--all");
+    }
+
+    private async Task TeamsAsync()
+    {
+        // Roles belong to the whole server.
+        var team = $"names-{Guid.NewGuid():N}";
+        await PrintAsync("teams add --print", team);
+        await PrintAsync("teams add", $"{team} --agents spare --voters spare-voter");
+        await PrintAsync("teams list");
+        await PrintAsync("teams rotate", team);
+        await PrintAsync("teams remove", team);
     }
 
     private async Task DeadLettersAsync()
