@@ -30,7 +30,8 @@ internal static class Child
                 workers.ClaimWait = TimeSpan.Zero;
             }
         );
-        await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        if (parts.HasFlag(Part.Services))
+            await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
         await app.StartAsync();
         Console.WriteLine(Ready);
         if (parts.HasFlag(Part.Services))
@@ -41,10 +42,12 @@ internal static class Child
                 TimeSpan.FromMinutes(2),
                 "the agents"
             );
-            // Embedded there are no queues that outlast the process.
-            Console.ReadLine();
+            // The line that starts the work. On servers it is the connection string of the team that submits.
+            var submitter = Console.ReadLine()!;
             using var seeds = new Seeds(app, place.Pace);
-            await seeds.SowAsync(withQueues: servers is not []);
+            await seeds.SowAsync();
+            if (servers is not [])
+                await seeds.SowOnServersAsync(submitter);
             seeds.Work.Write(place.Work);
             Console.WriteLine(Ready);
         }

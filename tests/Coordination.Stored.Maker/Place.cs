@@ -30,6 +30,8 @@ internal sealed class Victim
             RedirectStandardOutput = true,
         };
         var victim = new Victim(Process.Start(start)!);
+        // A failure of the maker must leave no process behind.
+        AppDomain.CurrentDomain.UnhandledException += (_, _) => victim.process.Kill();
         await victim.UntilReadyAsync();
         return victim;
     }

@@ -1,4 +1,4 @@
-// Makes the data of a release for tests/Coordination.Compatibility.Tests/Stored; README.md beside this file has the command. It needs a Docker engine.
+// Makes the data of a release for tests/Coordination.Compatibility.Tests/Stored; README.md beside this file has the command.
 using Coordination.Compatibility.Tests.Stored;
 
 if (args is ["child", var parts, var place, .. var database])

@@ -27,8 +27,14 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
 
     public void Dispose() => monitor.Dispose();
 
-    public async Task SowAsync(bool withQueues)
+    public async Task SowAsync()
     {
+        await ParentAsync("parent");
+        await LetterAsync("large-completed");
+        await LetterAsync("large-drafted", "recorded");
+        await LetterAsync("large-written", "begun");
+        await HeldAsync("held");
+
         await RunAsync("completed", "keyed", until: "completed");
         await RunAsync("resolved", "final", "lost", until: "input-wait");
         await ResolveAsync("resolved");
@@ -60,12 +66,24 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
         await BallotAsync("half-counted", "voting");
         await RunAsync("voted-on", "decided", "voting", decision: true);
         await ParkAsync("parked");
-        if (withQueues)
-        {
-            await RunAsync("answered", "keyed", Pace.Later);
-            await BallotAsync("cast", Pace.Later);
-            await RunAsync("queued", "keyed", until: "dispatched", agent: "night");
-        }
+    }
+
+    /// <summary>What needs teams, or queues that outlast a process.</summary>
+    /// <param name="submitter">The connection string of the team that submits.</param>
+    public async Task SowOnServersAsync(string submitter)
+    {
+        await using var team = new ServiceCollection().AddCoordinationClient(submitter).BuildServiceProvider();
+        var refund = new Refund("team-submitted", "final", "recorded");
+        Work.Runs[refund.Order] = await team.GetRequiredService<RunClient>().SubmitAsync(PlanOf(refund));
+        await StoppedAsync(refund.Order);
+
+        await RunAsync("answered", "keyed", Pace.Later);
+        await BallotAsync("cast", Pace.Later);
+        Work.Runs["queued"] = await runs.SubmitAsync(
+            PlanOf(new Refund("queued", "keyed", ""), "night"),
+            new SubmitOptions { Requester = "shop", Tenant = Teams.NightTenant }
+        );
+        await RunIsAsync("queued", "dispatched");
     }
 
     public static RunPlan PlanOf(Refund refund, string agent = "refund", Refund? then = null, bool decision = false)
@@ -77,7 +95,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
                 refund,
                 timeout: TimeSpan.FromHours(2),
                 retry: new RetryPolicy { MaxAttempts = 20 },
-                compensateWith: "refund",
+                compensateWith: agent == "night" ? agent : "refund",
                 decision: decision
                     ? new DecisionPlan
                     {
@@ -103,11 +121,53 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
     )
     {
         var refund = new Refund(name, way, stop);
-        Work.Runs[name] = await runs.SubmitAsync(PlanOf(refund, agent, then, decision), new SubmitOptions { Requester = "shop" });
+        await SubmitAsync(PlanOf(refund, agent, then, decision));
         if (until is null)
             await StoppedAsync(name);
         else
             await RunIsAsync(name, until);
+    }
+
+    private async Task SubmitAsync(RunPlan plan) =>
+        Work.Runs[plan.Name] = await runs.SubmitAsync(plan, new SubmitOptions { Requester = "shop" });
+
+    /// <summary>A parent that is suspended until its remaining child runs end.</summary>
+    private async Task ParentAsync(string name)
+    {
+        await SubmitAsync(PlanOf(new Refund(name, "", ""), "parent"));
+        foreach (var child in ParentAgent.Children.Where(child => child.Stop.Length > 0))
+            await StoppedAsync(child.Order);
+        foreach (var child in (await DetailAsync(name)).GetProperty("children").GetProperty("rows").EnumerateArray())
+            Work.Runs[child.GetProperty("name").GetString()!] = child.GetProperty("runId").GetGuid();
+        await RunIsAsync("child-completed", "completed");
+        await StepSaysAsync(name, "waits for");
+    }
+
+    /// <summary>A run with a large input, a large conversation and a large output, which the second step takes.</summary>
+    private async Task LetterAsync(string name, string stop = "")
+    {
+        var plan = Plan.Named(name)
+            .Step("write", "writer", new Letter(name, stop, LargeTexts.Complaint(name)), timeout: TimeSpan.FromHours(2))
+            .Step(
+                "mail",
+                "mailer",
+                new { order = name, stop },
+                inputFrom: new Dictionary<string, string> { ["text"] = "write#/text" },
+                timeout: TimeSpan.FromHours(2)
+            );
+        await SubmitAsync(plan.Within(TimeSpan.FromDays(1)).Build());
+        await (stop.Length > 0 ? StoppedAsync(name) : runs.WaitAsync(Work.Runs[name], Patience));
+    }
+
+    /// <summary>A stop that has ended, and one that holds a run.</summary>
+    private async Task HeldAsync(string name)
+    {
+        const string Note = "vouchers are printed twice";
+        var stops = app.Services.GetRequiredService<StopClient>();
+        await stops.ResumeAsync((await stops.StopAsync(StopTarget.Agent("refund"), "ann", "false alarm")).Stop.Id, "ann");
+        Work.Stops[name] = (await stops.StopAsync(StopTarget.Tool("voucher"), "ann", Note)).Stop.Id;
+        await SubmitAsync(PlanOf(new Refund(name, "voucher", "")));
+        await StepSaysAsync(name, Note);
     }
 
     private async Task ResolveAsync(string name)
@@ -202,11 +262,20 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
 
     private Task StoppedAsync(string name) => Eventually.Until(() => pace.Stopped.Contains(name), Patience, $"{name} to stop");
 
+    private Task<JsonElement> DetailAsync(string name) => monitor.GetFromJsonAsync<JsonElement>($"runs/{Work.Runs[name]}");
+
+    private Task StepSaysAsync(string name, string note) =>
+        Eventually.Until(
+            async () => (await DetailAsync(name)).GetProperty("steps").GetRawText().Contains(note, StringComparison.Ordinal),
+            Patience,
+            $"the step of {name} to say '{note}'"
+        );
+
     private Task RunIsAsync(string name, string status) =>
         Eventually.Until(
             async () =>
             {
-                var run = await monitor.GetFromJsonAsync<JsonElement>($"runs/{Work.Runs[name]}");
+                var run = await DetailAsync(name);
                 return run.GetProperty("run").GetProperty("status").GetString() == status
                     || run.GetProperty("steps").EnumerateArray().Any(step => step.GetProperty("status").GetString() == status);
             },

@@ -5,35 +5,43 @@ using Coordination.Persistence;
 using Coordination.Testing;
 using Npgsql;
 using RabbitMQ.Client;
-using Testcontainers.PostgreSql;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
-/// <summary>Services and agents in processes of their own, on RabbitMQ and PostgreSQL.</summary>
+/// <summary>Services and agents in processes of their own, on RabbitMQ and PostgreSQL. The agents run under team logins.</summary>
 internal static class ServerData
 {
     public static async Task MakeAsync(string release, string folder)
     {
-        await using var postgres = new PostgreSqlBuilder("postgres:17").WithUsername("coordination").Build();
-        var starting = postgres.StartAsync();
+        await using var postgres = await TestServers.StartDedicatedPostgresAsync(default);
         await using var rabbit = await TestServers.StartDedicatedRabbitAsync(default);
-        await starting;
+        var database = await postgres.NewDatabaseAsync();
         var place = Place.New();
-        string[] servers = [rabbit.Amqp.ToString(), postgres.GetConnectionString()];
 
         // The services migrate; the agents find the tables.
-        var services = await Victim.StartAsync(Part.Services, place, servers);
-        var agents = await Victim.StartAsync(Part.Agents, place, servers);
-        var night = await Victim.StartAsync(Part.Night, place, servers);
-        await AnnouncedAsync(postgres.GetConnectionString());
+        var services = await Victim.StartAsync(Part.Services, place, rabbit.Amqp.ToString(), database);
+        using var management = new HttpClient { BaseAddress = rabbit.Management };
+        management.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(rabbit.Amqp.UserInfo)));
+        var teams = new Teams(rabbit, management, database);
+        var agents = await teams.StartAsync(
+            "day",
+            Part.Agents | Part.Letters,
+            place,
+            "--agents=refund,window,parent,writer,mailer",
+            $"--voters={string.Join(',', Voter.All)}"
+        );
+        var night = await teams.StartAsync("night", Part.Night, place, "--agents=night", $"--tenant={Teams.NightTenant}");
+        var (_, submitter) = await teams.AddAsync(StoredTeam.Submitter, default);
+        await teams.AddAsync("desk", default, "--for-people");
+        await AnnouncedAsync(database);
         await night.KillAsync();
-        await services.TellAsync("sow");
+        await services.TellAsync(submitter);
         await services.UntilReadyAsync();
         await services.KillAsync();
 
         // What is said now waits in the services' queues.
         place.Pace.GoOn();
-        var queued = await QueuedAsync(rabbit, atLeast: ["agent-night", "coordination-runs", "coordination-ballots"]);
+        var queued = await QueuedAsync(rabbit, management, atLeast: ["agent-night", "coordination-runs", "coordination-ballots"]);
         await agents.KillAsync();
         var work = StoredWork.Read(place.Work) with
         {
@@ -41,19 +49,23 @@ internal static class ServerData
             StoppedAt = TimeProvider.System.GetUtcNow(),
             Bank = place.Bank.Book,
             Queued = queued,
+            Teams = teams.Made,
         };
-        await Office.PostAsync(
-            work,
-            "posted",
-            services =>
-                services.AddPostgresStore(store =>
-                {
-                    store.ConnectionString = postgres.GetConnectionString();
-                    store.Grace = TimeSpan.Zero;
-                })
-        );
+        foreach (var (name, login) in new[] { ("posted", database), ("team-posted", submitter) })
+        {
+            await Office.PostAsync(
+                work,
+                name,
+                services =>
+                    services.AddPostgresStore(store =>
+                    {
+                        store.ConnectionString = login;
+                        store.Grace = TimeSpan.Zero;
+                    })
+            );
+        }
         work.Write(Path.Combine(folder, "postgres.json"));
-        EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(postgres)), Path.Combine(folder, "postgres.sql.gz"));
+        EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(database)), Path.Combine(folder, "postgres.sql.gz"));
         Directory.Delete(place.Folder, recursive: true);
     }
 
@@ -70,28 +82,32 @@ internal static class ServerData
             "the agents to announce themselves"
         );
 
-    /// <summary>As INSERTs, without what only psql understands.</summary>
-    private static async Task<string> DumpAsync(PostgreSqlContainer postgres)
+    /// <summary>The teams' roles without passwords, then the database with its grants and policies. Rows are INSERTs; what only psql understands is left out.</summary>
+    private static async Task<string> DumpAsync(string database)
     {
-        var dump = await postgres.ExecAsync([
-            "pg_dump",
-            "--username=coordination",
-            "--no-owner",
-            "--no-privileges",
-            "--rows-per-insert=100",
-            "postgres",
-        ]);
-        if (dump.ExitCode != 0)
-            throw new InvalidOperationException(dump.Stderr);
-        return string.Join('\n', dump.Stdout.Split('\n').Where(line => !line.StartsWith('\\')));
+        var server = new NpgsqlConnectionStringBuilder(database);
+        var login = new Dictionary<string, string?>
+        {
+            ["PGHOST"] = server.Host,
+            ["PGPORT"] = $"{server.Port}",
+            ["PGUSER"] = server.Username,
+            ["PGPASSWORD"] = server.Password,
+        };
+        var roles = await Tool.RunAsync("pg_dumpall", login, "--roles-only", "--no-role-passwords");
+        // Only with --create does the dump hold the grants on the database itself.
+        var dump = await Tool.RunAsync("pg_dump", login, "--no-owner", "--create", "--rows-per-insert=100", server.Database!);
+        var lines = roles
+            .Split('\n')
+            .Where(line => line.Contains(StoredTeam.Placeholder, StringComparison.Ordinal))
+            .Concat(
+                dump.Split('\n').Where(line => !line.StartsWith('\\') && !line.StartsWith("CREATE DATABASE ", StringComparison.Ordinal))
+            );
+        return string.Join('\n', lines).Replace(server.Database!, StoredTeam.Database, StringComparison.Ordinal);
     }
 
     /// <summary>Every message of every queue, once those named have one.</summary>
-    private static async Task<IReadOnlyList<QueuedMessage>> QueuedAsync(RabbitServer rabbit, string[] atLeast)
+    private static async Task<IReadOnlyList<QueuedMessage>> QueuedAsync(RabbitServer rabbit, HttpClient management, string[] atLeast)
     {
-        using var management = new HttpClient { BaseAddress = rabbit.Management };
-        var user = Convert.ToBase64String(Encoding.UTF8.GetBytes(rabbit.Amqp.UserInfo));
-        management.DefaultRequestHeaders.Authorization = new("Basic", user);
         var queues = (await management.GetFromJsonAsync<JsonElement>("api/queues")).EnumerateArray();
         string[] names = [.. queues.Select(queue => queue.GetProperty("name").GetString()!)];
         await using var connection = await new ConnectionFactory { Uri = rabbit.Amqp }.CreateConnectionAsync();
@@ -132,5 +148,6 @@ internal static class ServerData
             CorrelationId = got.BasicProperties.CorrelationId,
             ContentType = got.BasicProperties.ContentType,
             HasUser = got.BasicProperties.UserId is not null,
+            Team = Teams.NameOf(got.BasicProperties.UserId),
         };
 }

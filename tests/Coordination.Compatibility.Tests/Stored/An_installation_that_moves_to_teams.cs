@@ -39,7 +39,7 @@ public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
     [Fact]
     public async Task Never_stops_and_ends_with_each_agent_under_its_team()
     {
-        database = await StoredPostgres.CopyAsync(Cancel);
+        database = await StoredPostgres.CopyAsync(StoredRelease.First, Cancel);
         await File.WriteAllLinesAsync(book, database.Work.Bank, Cancel);
         var seconds = (long)(TimeProvider.System.GetUtcNow() - database.Work.StoppedAt - Stored_work.Away).TotalSeconds;
         await Clock.MoveAsync(database, seconds);

@@ -12,7 +12,7 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// </summary>
 internal static partial class Clock
 {
-    /// <summary>Columns that are a moment. A test compares them with what is stored.</summary>
+    /// <summary>Columns of the first release that are a moment; <see cref="StoredRelease"/> adds later ones. A test compares them with what is stored.</summary>
     public static readonly string[] Moments =
     [
         "agent_instance.last_seen_at",
@@ -92,7 +92,7 @@ internal static partial class Clock
     {
         await using var connection = await database.OpenAsync();
         await using var unguarded = await database.UnguardAsync(connection);
-        foreach (var table in Moments.GroupBy(column => column.Split('.')[0]))
+        foreach (var table in database.Release.Moments.GroupBy(column => column.Split('.')[0]))
         {
             var changes = table.Select(column => column.Split('.')[1]).Select(column => $"{column} = {database.Later(column, seconds)}");
             await connection.ExecuteAsync($"UPDATE {database.Table(table.Key)} SET {string.Join(", ", changes)}");
@@ -102,8 +102,8 @@ internal static partial class Clock
         await BindAsync(database, connection);
     }
 
-    /// <summary>The lines of ballots have other moments now, so other hashes.</summary>
-    private static async Task BindAsync(StoredDatabase database, DbConnection connection)
+    /// <summary>Computes the hashes of ballot records again, as the releases did, after their moments or team names were changed.</summary>
+    public static async Task BindAsync(StoredDatabase database, DbConnection connection)
     {
         var lines = await connection.QueryAsync(
             $"SELECT hash, line FROM {database.Table("ballot_record")} ORDER BY ballot_id, seq",

@@ -9,13 +9,14 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
-/// <summary>Today's program on stored data, with the agents of then and a bank that remembers.</summary>
+/// <summary>Today's program on stored data, with the agents of then and a bank that remembers. Agents of a stored team run under its login.</summary>
 internal sealed class Continuation : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-bank-");
     private readonly StoredWork work;
     private readonly WebApplication app;
+    private readonly WebApplication[] teams;
     private HttpClient? monitor;
 
     public Continuation(StoredDatabase database)
@@ -24,13 +25,11 @@ internal sealed class Continuation : IAsyncDisposable
         var book = Path.Combine(folder.FullName, "bank.txt");
         File.WriteAllLines(book, work.Bank);
         Bank = new Bank(book);
-        app = Installation.Build(
-            backbone => database.Use(backbone),
-            Part.All,
-            Bank,
-            new Pace(notes: null),
-            workers => workers.PollInterval = TimeSpan.FromMilliseconds(100)
-        );
+        teams = [.. database.Teams.Where(team => team.Stored.Agents != default).Select(team => Build(team.Use, team.Stored.Agents))];
+        app = Build(database.Use, teams is [] ? Part.All : Part.Services);
+
+        WebApplication Build(Func<CoordinationBuilder, CoordinationBuilder> on, Part parts) =>
+            Installation.Build(on, parts, Bank, new Pace(notes: null), workers => workers.PollInterval = TimeSpan.FromMilliseconds(100));
     }
 
     public Bank Bank { get; }
@@ -39,6 +38,8 @@ internal sealed class Continuation : IAsyncDisposable
 
     public BallotClient Ballots => app.Services.GetRequiredService<BallotClient>();
 
+    public StopClient Stops => app.Services.GetRequiredService<StopClient>();
+
     public EffectClient Effects => app.Services.GetRequiredService<EffectClient>();
 
     public Task MigrateAsync(CancellationToken ct) => app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
@@ -46,6 +47,7 @@ internal sealed class Continuation : IAsyncDisposable
     public async Task StartAsync(CancellationToken ct)
     {
         await app.StartAsync(ct);
+        await Task.WhenAll(teams.Select(team => team.StartAsync(ct)));
         monitor = new HttpClient { BaseAddress = new Uri($"{app.Urls.First()}/coordination/api/v1/") };
     }
 
@@ -131,8 +133,11 @@ internal sealed class Continuation : IAsyncDisposable
     {
         monitor?.Dispose();
         using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        await app.StopAsync(soon.Token);
-        await app.DisposeAsync();
+        foreach (var program in teams.Append(app))
+        {
+            await program.StopAsync(soon.Token);
+            await program.DisposeAsync();
+        }
         folder.Delete(recursive: true);
     }
 

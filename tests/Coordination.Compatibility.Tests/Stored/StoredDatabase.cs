@@ -11,9 +11,16 @@ using RabbitMQ.Client;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>The stored data in a database of its own, with what a test needs to change it before today's code sees it.</summary>
-internal abstract class StoredDatabase : IAsyncDisposable
+internal abstract class StoredDatabase(StoredRelease release, string workFile) : IAsyncDisposable
 {
-    public abstract StoredWork Work { get; }
+    public StoredRelease Release => release;
+
+    public StoredWork Work { get; } = release.Files.Work(workFile);
+
+    /// <summary>The logins under which the agents ran; empty: they had the host's.</summary>
+    public IReadOnlyList<RestoredTeam> Teams { get; protected init; } = [];
+
+    public RestoredTeam Team(string name) => Teams.Single(team => team.Stored.Name == name);
 
     /// <summary>Lets today's program use it.</summary>
     public abstract CoordinationBuilder Use(CoordinationBuilder backbone);
@@ -40,11 +47,11 @@ internal sealed class StoredSqlite : StoredDatabase
 {
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-stored-");
 
-    public StoredSqlite() => File.WriteAllBytes(Place, StoredFiles.Unpack("sqlite.db.gz"));
+    public StoredSqlite(StoredRelease release)
+        : base(release, "sqlite.json") => File.WriteAllBytes(Place, release.Files.Unpack("sqlite.db.gz"));
 
     private string Place => Path.Combine(folder.FullName, "coordination.db");
 
-    public override StoredWork Work { get; } = StoredFiles.Work("sqlite.json");
     public override string RowText => "CAST(rowid AS TEXT)";
     public override string IsRow => "rowid = CAST(@row AS INTEGER)";
 
@@ -75,7 +82,7 @@ internal sealed class StoredSqlite : StoredDatabase
         return await connection.QueryAsync(
             """
             SELECT t.name || '.' || c.name FROM sqlite_master AS t, pragma_table_info(t.name) AS c
-            WHERE t.type = 'table' AND c.type = 'INTEGER' AND (c.name = 'at' OR c.name LIKE '%\_at' ESCAPE '\' OR c.name LIKE '%\_until' ESCAPE '\')
+            WHERE t.type = 'table' AND c.type = 'INTEGER' AND (c.name IN ('at', 'since') OR c.name LIKE '%\_at' ESCAPE '\' OR c.name LIKE '%\_until' ESCAPE '\')
             """,
             row => row.GetString(0)
         );
@@ -102,38 +109,46 @@ internal sealed class StoredSqlite : StoredDatabase
 
 internal sealed class StoredPostgres : StoredDatabase
 {
-    private static readonly Lazy<Task<string>> Loaded = new(LoadAsync);
+    private const string WorkFile = "postgres.json";
 
-    private StoredPostgres(string address, Uri broker) => (Address, Broker) = (address, broker);
+    private StoredPostgres(StoredRelease release, string address, Uri broker, RestoredTeam[] teams)
+        : base(release, WorkFile) => (Address, Broker, Teams) = (address, broker, teams);
 
     public string Address { get; }
 
     /// <summary>A virtual host of its own.</summary>
     public Uri Broker { get; }
 
-    public override StoredWork Work { get; } = StoredFiles.Work("postgres.json");
     public override string RowText => "ctid::text";
     public override string IsRow => "ctid = @row::tid";
 
-    public static async Task<StoredPostgres> CopyAsync(CancellationToken cancellationToken)
+    /// <summary>Restores the dump into a new database. Only the names of the database and of the teams, and hashes over them, differ from what the release wrote.</summary>
+    public static async Task<StoredPostgres> CopyAsync(StoredRelease release, CancellationToken cancellationToken)
     {
         var rabbit = TestServers.Rabbit(cancellationToken);
-        var loaded = await Loaded.Value.WaitAsync(cancellationToken);
-        var copy = await (await TestServers.Postgres(cancellationToken)).NewDatabaseAsync(loaded, cancellationToken);
-        return new StoredPostgres(copy, await (await rabbit).NewVirtualHostAsync(cancellationToken));
-    }
+        var address = await (await TestServers.Postgres(cancellationToken)).NewDatabaseAsync(ct: cancellationToken);
+        var broker = await (await rabbit).NewVirtualHostAsync(cancellationToken);
+        var teams = await Task.WhenAll(
+            release.Files.Work(WorkFile).Teams.Select(team => RestoredTeam.MakeAsync(team, broker, address, cancellationToken))
+        );
+        var copy = new StoredPostgres(release, address, broker, teams);
 
-    /// <summary>Once: each test has a copy.</summary>
-    private static async Task<string> LoadAsync()
-    {
-        var database = await (await TestServers.Postgres(CancellationToken.None)).NewDatabaseAsync();
-        // The dump sets the session's search path: a pool must not see it again.
-        await using var connection = new NpgsqlConnection(database + ";Pooling=false");
-        await connection.OpenAsync();
-        var dump = Encoding.UTF8.GetString(StoredFiles.Unpack("postgres.sql.gz"));
-        // A setting that pg_dump 17 writes and older servers do not know.
-        await connection.ExecuteAsync(dump.Replace("SET transaction_timeout = 0;", "", StringComparison.Ordinal));
-        return database;
+        // The dump sets the session's search path: a pool must not see this connection again.
+        await using var connection = await copy.OpenAsync();
+        var dump = copy.Rename(Encoding.UTF8.GetString(release.Files.Unpack("postgres.sql.gz")))
+            .Replace(StoredTeam.Database, connection.Database, StringComparison.Ordinal)
+            // A setting that pg_dump 17 writes and older servers do not know.
+            .Replace("SET transaction_timeout = 0;", "", StringComparison.Ordinal);
+        await connection.ExecuteAsync(dump);
+        foreach (var team in teams)
+            await connection.ExecuteAsync(team.SetPassword);
+        if (teams.Length > 0)
+        {
+            // A ballot's record names the team of each vote.
+            await using var unguarded = await copy.UnguardAsync(connection);
+            await Clock.BindAsync(copy, connection);
+        }
+        return copy;
     }
 
     public override CoordinationBuilder Use(CoordinationBuilder backbone) => backbone.UseRabbitMq(Broker.ToString()).UsePostgres(Address);
@@ -167,25 +182,31 @@ internal sealed class StoredPostgres : StoredDatabase
 
     public override async Task SendQueuedAsync(long seconds)
     {
-        await using var connection = await new ConnectionFactory { Uri = Broker }.CreateConnectionAsync();
-        await using var channel = await connection.CreateChannelAsync(new CreateChannelOptions(true, true));
         foreach (var message in Work.Queued)
         {
+            // A team may write only to the exchange that has the queue's name.
+            var (sender, exchange) = message.Team is { } team ? (Team(team).Broker, message.Queue) : (Broker, "");
+            await using var connection = await new ConnectionFactory { Uri = sender }.CreateConnectionAsync();
             var properties = new BasicProperties
             {
                 Persistent = true,
                 MessageId = message.MessageId,
                 CorrelationId = message.CorrelationId,
                 ContentType = message.ContentType,
-                UserId = message.HasUser ? Broker.UserInfo.Split(':')[0] : null,
-                Headers = message.Headers.ToDictionary(h => h.Key, object? (h) => Clock.Moved(h.Value, seconds), StringComparer.Ordinal),
+                UserId = message.HasUser ? sender.UserInfo.Split(':')[0] : null,
+                Headers = message.Headers.ToDictionary(
+                    h => h.Key,
+                    object? (h) => Clock.Moved(Rename(h.Value), seconds),
+                    StringComparer.Ordinal
+                ),
             };
-            var body = Encoding.UTF8.GetBytes(Clock.Moved(message.Body, seconds));
+            var body = Encoding.UTF8.GetBytes(Clock.Moved(Rename(message.Body), seconds));
             // Refused until the program has made the queue.
             await Eventually.Until(
                 async () =>
                 {
-                    await channel.BasicPublishAsync("", message.Queue, mandatory: true, properties, body);
+                    await using var channel = await connection.CreateChannelAsync(new CreateChannelOptions(true, true));
+                    await channel.BasicPublishAsync(exchange, message.Queue, mandatory: true, properties, body);
                     return true;
                 },
                 TimeSpan.FromSeconds(30),
@@ -199,5 +220,15 @@ internal sealed class StoredPostgres : StoredDatabase
     public override string Later(string column, long seconds) =>
         $"{column} + make_interval(secs => {seconds.ToString(CultureInfo.InvariantCulture)})";
 
-    public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public override async ValueTask DisposeAsync()
+    {
+        foreach (var team in Teams)
+        {
+            await (await TestServers.Rabbit(CancellationToken.None)).RemoveUserAsync(team.Broker);
+            await using var owner = await OpenAsync();
+            await owner.ExecuteAsync($"DROP OWNED BY \"{team.Login}\"; DROP ROLE \"{team.Login}\"");
+        }
+    }
+
+    private string Rename(string text) => Teams.Aggregate(text, (renamed, team) => team.Rename(renamed));
 }

@@ -4,12 +4,16 @@ using System.Security.Cryptography;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
-/// <summary>The data of the first release, made once by tests/Coordination.Stored.Maker and never again.</summary>
-internal static class StoredFiles
+/// <summary>The data of a release, made once by tests/Coordination.Stored.Maker and never again.</summary>
+internal sealed class StoredFiles(string release)
 {
-    private static readonly string Folder = Path.Combine(Here(), "Data", "17a4cd5");
+    private static readonly string Data = Path.Combine(Here(), "Data");
 
-    public static IReadOnlyDictionary<string, string> Hashes =>
+    public static IEnumerable<string> Releases => new DirectoryInfo(Data).GetDirectories().Select(folder => folder.Name);
+
+    private string Folder => Path.Combine(Data, release);
+
+    public IReadOnlyDictionary<string, string> Hashes =>
         Directory
             .EnumerateFiles(Folder)
             .ToDictionary(
@@ -18,9 +22,9 @@ internal static class StoredFiles
                 StringComparer.Ordinal
             );
 
-    public static StoredWork Work(string name) => StoredWork.Read(Path.Combine(Folder, name));
+    public StoredWork Work(string name) => StoredWork.Read(Path.Combine(Folder, name));
 
-    public static byte[] Unpack(string name)
+    public byte[] Unpack(string name)
     {
         using var packed = new GZipStream(File.OpenRead(Path.Combine(Folder, name)), CompressionMode.Decompress);
         using var content = new MemoryStream();

@@ -1,7 +1,7 @@
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>
-/// An installation of the first release that was killed in the middle of its work, opened by today's code. Judged by what comes of it: how steps wait, are claimed and
+/// An installation of a release that was killed in the middle of its work, opened by today's code. Judged by what comes of it: how steps wait, are claimed and
 /// sent may change.
 /// </summary>
 public abstract class Stored_work
@@ -17,12 +17,21 @@ public abstract class Stored_work
         ["cancelled"] = "cancelled pay",
     };
 
+    /// <summary>The runs with large bodies, where the release has them.</summary>
+    private static readonly string[] Large = ["large-completed", "large-drafted", "large-written"];
+
+    public static TheoryData<string> Releases => StoredRelease.Since(StoredRelease.First.Name);
+
+    /// <summary>Releases with teams, child runs, stops and large bodies.</summary>
+    public static TheoryData<string> SinceSecondRelease => StoredRelease.Since("9a96c4de");
+
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Is_whole_when_it_is_opened()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Is_whole_when_it_is_opened(string release)
     {
-        await using var database = await LoadAsync();
+        await using var database = await LoadAsync(StoredRelease.Named(release));
         await MigrateAsync(database);
         await using var today = new Continuation(database);
 
@@ -32,12 +41,18 @@ public abstract class Stored_work
         var run = (await today.Runs.GetAsync(database.Work.Runs["completed"], Cancel)).ShouldNotBeNull();
         run.Status.ShouldBe("completed");
         run.Outputs["pay"].GetProperty("order").GetString().ShouldBe("completed");
+        (await today.Stops.ListAsync(cancellationToken: Cancel))
+            .Select(stop => stop.Id)
+            .ShouldBe(database.Work.Stops.Values, ignoreOrder: true);
+        if (database.Work.Runs.ContainsKey("large-completed"))
+            await ShouldHaveReplyAsync(today, database.Work, "large-completed");
     }
 
-    [Fact]
-    public async Task Comes_to_its_right_end()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Comes_to_its_right_end(string release)
     {
-        await using var database = await LoadAsync();
+        await using var database = await LoadAsync(StoredRelease.Named(release));
         var work = database.Work;
         var seconds = (long)(TimeProvider.System.GetUtcNow() - work.StoppedAt - Away).TotalSeconds;
         await Clock.MoveAsync(database, seconds);
@@ -53,11 +68,20 @@ public abstract class Stored_work
             today.Ballots.AnswerAsync(work.Ballots["disputed"], "refund", "ann", cancellationToken: Cancel),
             today.RetryLettersAsync(1, Cancel)
         );
+        await ResumeAsync(today, work);
         var ends = await Task.WhenAll(work.Runs.Select(async run => (run.Key, End: await today.EndAsync(run.Value, Cancel))));
         ends.ToDictionary(run => run.Key, run => run.End)
             .ShouldBe(work.Runs.Keys.ToDictionary(run => run, run => Ends.GetValueOrDefault(run, "completed")), ignoreOrder: true);
 
         today.Bank.Book.Select(line => line[..line.LastIndexOf(' ')]).ShouldBe(ExpectedOf(work), ignoreOrder: true);
+        foreach (var name in Large.Where(work.Runs.ContainsKey))
+            await ShouldHaveReplyAsync(today, work, name);
+        if (work.Runs.TryGetValue("parent", out var parent))
+        {
+            var output = (await today.Runs.GetAsync(parent, Cancel)).ShouldNotBeNull().Outputs["pay"];
+            output.GetProperty("order").GetString().ShouldBe("child-completed child-begun child-recorded");
+            (await today.AskAsync($"runs/{parent}")).GetProperty("children").GetProperty("total").GetInt32().ShouldBe(3);
+        }
         (await today.DoubtedAsync(Cancel)).ShouldBe(["resolved", "doubtful", "unsure"], ignoreOrder: true);
         foreach (var (name, id) in work.Ballots)
         {
@@ -74,14 +98,15 @@ public abstract class Stored_work
         await ReadAsync(database);
     }
 
-    [Fact]
-    public async Task Has_no_moment_that_is_forgotten()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Has_no_moment_that_is_forgotten(string release)
     {
-        await using var database = await LoadAsync();
-        (await database.MomentsAsync()).ShouldBe([.. Clock.Moments, .. Clock.Bound], ignoreOrder: true);
+        await using var database = await LoadAsync(StoredRelease.Named(release));
+        (await database.MomentsAsync()).ShouldBe([.. database.Release.Moments, .. database.Release.Bound], ignoreOrder: true);
     }
 
-    private protected abstract Task<StoredDatabase> LoadAsync();
+    private protected abstract Task<StoredDatabase> LoadAsync(StoredRelease release);
 
     /// <summary>As an operator does it.</summary>
     private protected abstract Task MigrateAsync(StoredDatabase database);
@@ -89,7 +114,32 @@ public abstract class Stored_work
     /// <summary>By ways that only one kind of database has.</summary>
     private protected virtual Task ReadAsync(StoredDatabase database) => Task.CompletedTask;
 
-    /// <summary>Each refund once; what was cut off at the bank is asked for again with the same key, unless the bank could be asked or a person.</summary>
+    /// <summary>The stored stops hold their runs while all others end. Then an operator ends the stops.</summary>
+    private static async Task ResumeAsync(Continuation today, StoredWork work)
+    {
+        if (work.Stops.Count > 0)
+            await Task.WhenAll(work.Runs.Where(run => !work.Stops.ContainsKey(run.Key)).Select(run => today.EndAsync(run.Value, Cancel)));
+        foreach (var (name, stop) in work.Stops)
+        {
+            (await today.Runs.GetAsync(work.Runs[name], Cancel)).ShouldNotBeNull().IsTerminal.ShouldBeFalse(name);
+            today.Bank.Book.ShouldNotContain(line => line.StartsWith($"refund {name} ", StringComparison.Ordinal));
+            (await today.Stops.ResumeAsync(stop, "ann", Cancel)).ShouldBeTrue(name);
+        }
+    }
+
+    private static async Task ShouldHaveReplyAsync(Continuation today, StoredWork work, string name)
+    {
+        var run = (await today.Runs.GetAsync(work.Runs[name], Cancel)).ShouldNotBeNull();
+        LargeTexts.Check(run.Outputs["mail"].GetProperty("text").GetString()!, LargeTexts.Reply(name));
+    }
+
+    /// <summary>Each refund and each turn of a model once; what was cut off at the bank is asked for again with the same key, unless the bank could be asked or a person.</summary>
     private static IEnumerable<string> ExpectedOf(StoredWork work) =>
-        [.. work.Runs.Keys.Select(run => $"refund {run}"), .. Ends.Keys.Select(run => $"take-back {run}"), "again made", "again undone"];
+        [
+            .. work.Runs.Keys.Select(run => $"refund {run}"),
+            .. Ends.Keys.Select(run => $"take-back {run}"),
+            .. Large.Where(work.Runs.ContainsKey).SelectMany(run => (string[])[$"draft {run}", $"reply {run}"]),
+            "again made",
+            "again undone",
+        ];
 }

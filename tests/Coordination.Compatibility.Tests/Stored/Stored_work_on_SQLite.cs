@@ -3,7 +3,8 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("kind", "compatibility")]
 public sealed class Stored_work_on_SQLite : Stored_work
 {
-    private protected override Task<StoredDatabase> LoadAsync() => Task.FromResult<StoredDatabase>(new StoredSqlite());
+    private protected override Task<StoredDatabase> LoadAsync(StoredRelease release) =>
+        Task.FromResult<StoredDatabase>(new StoredSqlite(release));
 
     private protected override async Task MigrateAsync(StoredDatabase database)
     {

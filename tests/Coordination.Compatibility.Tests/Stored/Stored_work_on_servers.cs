@@ -6,7 +6,8 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("needs", "servers")]
 public sealed class Stored_work_on_servers : Stored_work
 {
-    private protected override async Task<StoredDatabase> LoadAsync() => await StoredPostgres.CopyAsync(Cancel);
+    private protected override async Task<StoredDatabase> LoadAsync(StoredRelease release) =>
+        await StoredPostgres.CopyAsync(release, Cancel);
 
     private protected override Task MigrateAsync(StoredDatabase database) => TypeAsync(database, "migrate");
 

@@ -25,6 +25,9 @@ internal sealed class Bank(string file)
 
     public void TakeBack(string order, string key) => Enter("take-back", order, key);
 
+    /// <summary>Books a turn of a model.</summary>
+    public void Charge(string turn, string order) => Enter(turn, order, key: null);
+
     private void Enter(string verb, string order, string? key)
     {
         lock (gate)

@@ -17,14 +17,17 @@ internal enum Part
 
     /// <summary>An agent type in a process of its own.</summary>
     Night = 4,
-    All = Services | Agents | Night,
+
+    /// <summary>Agents with child runs and large bodies, which the first release did not have.</summary>
+    Letters = 8,
+    All = Services | Agents | Night | Letters,
 }
 
 /// <summary>A program as a user writes it, the same for the process that made the data and for the one that goes on with it.</summary>
 internal static class Installation
 {
     /// <summary>Agent types and voters.</summary>
-    public static readonly string[] Agents = ["refund", "window", "night", .. Voter.All];
+    public static readonly string[] Agents = ["refund", "window", "night", "parent", "writer", "mailer", .. Voter.All];
 
     public static WebApplication Build(
         Func<CoordinationBuilder, CoordinationBuilder> on,
@@ -57,6 +60,8 @@ internal static class Installation
         }
         if (parts.HasFlag(Part.Night))
             builder.Services.AddAgent<RefundAgent>("night");
+        if (parts.HasFlag(Part.Letters))
+            builder.Services.AddAgent<ParentAgent>("parent").AddAgent<WriterAgent>("writer").AddAgent<MailerAgent>("mailer");
         if (parts != Part.Services)
             builder.Services.ConfigureWorkers(workers ?? (_ => { }));
         if (parts.HasFlag(Part.Services))

@@ -25,6 +25,7 @@ internal sealed class RefundAgent(Bank bank, Pace pace) : ICompensatingAgent<Ref
         },
         ["probed"] = new("booking", EffectClass.Probed) { Scope = ["order"], SettleTime = TimeSpan.Zero },
         ["final"] = new("transfer", EffectClass.Irreversible) { Scope = ["order"], Timeout = TimeSpan.FromHours(1) },
+        ["voucher"] = new("voucher", EffectClass.Irreversible) { Scope = ["order"] },
         ["decided"] = new("payout", EffectClass.Keyed)
         {
             Scope = ["order"],

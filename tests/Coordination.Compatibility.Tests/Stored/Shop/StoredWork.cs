@@ -22,6 +22,11 @@ internal sealed record StoredWork
     /// <summary>What lay in the broker's queues.</summary>
     public IReadOnlyList<QueuedMessage> Queued { get; init; } = [];
 
+    /// <summary>Stops that were in force, by the name of the run that each held.</summary>
+    public Dictionary<string, Guid> Stops { get; init; } = [];
+
+    public IReadOnlyList<StoredTeam> Teams { get; init; } = [];
+
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static StoredWork Read(string file) => JsonSerializer.Deserialize<StoredWork>(File.ReadAllText(file), Json)!;
@@ -43,4 +48,7 @@ internal sealed record QueuedMessage
 
     /// <summary>It named the broker's user that sent it.</summary>
     public bool HasUser { get; init; }
+
+    /// <summary>The <see cref="StoredTeam.Name"/> of that user; null: it was the hosts' user.</summary>
+    public string? Team { get; init; }
 }
