@@ -1,14 +1,18 @@
 #!/bin/sh
-# Makes Refunds.dll: the sources beside this file, compiled against the first release.
+# Compiles the sources in FOLDER against a release, and leaves NAME.dll there.
+#   compile.sh 17a4cd5 Released Refunds
+#   compile.sh 9a96c4de 9a96c4de Reviews
 set -eu
-here=$(cd "$(dirname "$0")" && pwd)
+[ $# -eq 3 ] || { echo "usage: compile.sh COMMIT FOLDER NAME" >&2; exit 64; }
+commit=$1 name=$3
+here=$(cd "$(dirname "$0")/$2" && pwd)
 release=$(mktemp -d)
 trap 'git -C "$here" worktree remove --force "$release"' EXIT
-git -C "$here" worktree add --quiet --detach "$release" 17a4cd5
-program="$release/samples/Refunds"
+git -C "$here" worktree add --quiet --detach "$release" "$commit"
+program="$release/samples/$name"
 mkdir "$program"
 cp "$here"/*.cs "$program"
-cat > "$program/Refunds.csproj" <<'PROJECT'
+cat > "$program/$name.csproj" <<'PROJECT'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <DebugType>none</DebugType>
@@ -27,4 +31,4 @@ cat > "$program/Refunds.csproj" <<'PROJECT'
 </Project>
 PROJECT
 dotnet build "$program" -c Release -p:RunAnalyzers=false -p:SkipWeb=true
-cp "$release/artifacts/bin/Refunds/release/Refunds.dll" "$here"
+cp "$release/artifacts/bin/$name/release/$name.dll" "$here"
