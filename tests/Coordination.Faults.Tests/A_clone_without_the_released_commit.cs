@@ -6,7 +6,7 @@ namespace Coordination.Faults.Tests;
 /// <summary>A shallow clone has only the last commits.</summary>
 public sealed class A_clone_without_the_released_commit
 {
-    private const string Commit = "17a4cd51f1bb35c8117c132c411b48a60fb4a16c";
+    private static readonly string Commit = Releases.Commits["0.1.0"];
 
     [Fact]
     public async Task Is_told_how_to_get_it()

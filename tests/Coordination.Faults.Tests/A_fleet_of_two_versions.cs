@@ -6,7 +6,7 @@ using Coordination.Faults.Versions;
 namespace Coordination.Faults.Tests;
 
 /// <summary>
-/// The released version is replaced by today's while runs, effects and ballots are under way and processes of both are killed. Released workers carry out what
+/// Each released version is replaced by today's while runs, effects and ballots are under way and processes of both are killed. Released workers carry out what
 /// today's host gives them, and what a released process leaves behind today's goes on with, and the other way round.
 /// </summary>
 [Collection(Fleets.OneAtATime)]
@@ -20,10 +20,15 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         CultureInfo.InvariantCulture
     );
 
-    [Fact]
-    public async Task Ends_every_run_as_it_must_and_does_nothing_twice()
+    /// <summary><c>-preEnumerateTheories -trait release=0.2.0</c> selects the cases of one release.</summary>
+    public static IEnumerable<TheoryDataRow<string>> EachRelease =>
+        Releases.Commits.Keys.Select(release => new TheoryDataRow<string>(release).WithTrait("release", release));
+
+    [Theory]
+    [MemberData(nameof(EachRelease))]
+    public async Task Ends_every_run_as_it_must_and_does_nothing_twice(string release)
     {
-        var settings = MatrixSettings.Short with { Seed = Seed, Earlier = released.Program, Kills = 5, Runs = 120 };
+        var settings = MatrixSettings.Short with { Seed = Seed, Earlier = await released.ProgramAsync(release), Kills = 5, Runs = 120 };
         var report = await new MatrixSuite(settings, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             TestContext.Current.CancellationToken
         );
@@ -32,10 +37,11 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         report.Void.ShouldBeEmpty(report.Summary());
     }
 
-    [Fact]
-    public async Task Decides_every_ballot_once_and_as_it_must()
+    [Theory]
+    [MemberData(nameof(EachRelease))]
+    public async Task Decides_every_ballot_once_and_as_it_must(string release)
     {
-        var settings = BallotSettings.Short with { Seed = Seed, Earlier = released.Program };
+        var settings = BallotSettings.Short with { Seed = Seed, Earlier = await released.ProgramAsync(release) };
         var report = await new BallotSuite(settings, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             TestContext.Current.CancellationToken
         );
@@ -44,20 +50,28 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         report.Void.ShouldBeEmpty(report.Summary());
     }
 
-    /// <summary>The released version, built once for all tests.</summary>
-    public sealed class Released : IAsyncLifetime
+    /// <summary>The node program of each release, built when a test first needs it.</summary>
+    public sealed class Released : IAsyncDisposable
     {
-        private const string Commit = "17a4cd51f1bb35c8117c132c411b48a60fb4a16c";
-        private EarlierVersion? version;
+        private readonly Dictionary<string, EarlierVersion> built = new(StringComparer.Ordinal);
 
-        public string Program => version!.Program;
+        public async Task<string> ProgramAsync(string release)
+        {
+            if (!built.TryGetValue(release, out var version))
+            {
+                version = built[release] = await EarlierVersion.BuildAsync(
+                    Releases.Commits[release],
+                    AppContext.BaseDirectory,
+                    TestContext.Current.CancellationToken
+                );
+            }
 
-        public async ValueTask InitializeAsync() =>
-            version = await EarlierVersion.BuildAsync(Commit, AppContext.BaseDirectory, TestContext.Current.CancellationToken);
+            return version.Program;
+        }
 
         public async ValueTask DisposeAsync()
         {
-            if (version is not null)
+            foreach (var version in built.Values)
             {
                 await version.DisposeAsync();
             }

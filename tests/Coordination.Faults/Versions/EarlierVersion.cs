@@ -49,7 +49,10 @@ public sealed class EarlierVersion : IAsyncDisposable
                     "Release",
                     "-v",
                     "quiet",
-                    "--nologo"
+                    "--nologo",
+                    // The release passed its analyzers when it was made, and no node shows the monitor's page.
+                    "-p:RunAnalyzers=false",
+                    "-p:SkipWeb=true"
                 )
             );
             return version;

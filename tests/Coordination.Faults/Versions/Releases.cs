@@ -1,0 +1,13 @@
+namespace Coordination.Faults.Versions;
+
+/// <summary>The releases whose processes must work beside today's. A later release is one more entry.</summary>
+public static class Releases
+{
+    /// <summary>The full commit id of each version.</summary>
+    public static IReadOnlyDictionary<string, string> Commits { get; } =
+        new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["0.1.0"] = "17a4cd51f1bb35c8117c132c411b48a60fb4a16c",
+            ["0.2.0"] = "9a96c4de66cc39551bbb6611f90ef47d0a5b9872",
+        };
+}
