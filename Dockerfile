@@ -33,10 +33,12 @@ COPY src/ src/
 COPY samples/ samples/
 # The page is built above, where Node is: here it is only embedded.
 COPY --from=web /web/dist/ src/Coordination.Monitor/web/dist/
+# The build has no Git history to take the version from.
+ARG VERSION
 # Compiled ahead of time, for one architecture (the lock files know none, so they are written anew here): a process that starts beside others takes less from them.
 RUN --mount=type=cache,target=/nuget \
-    dotnet publish src/Coordination.Host --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true -o /out/host \
-    && dotnet publish samples/TicketTriage --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true -o /out/triage
+    dotnet publish src/Coordination.Host --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/host \
+    && dotnet publish samples/TicketTriage --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/triage
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS host
 WORKDIR /app

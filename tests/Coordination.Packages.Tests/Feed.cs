@@ -16,7 +16,11 @@ public sealed class Feed : IAsyncLifetime
 
     public string Folder => folder.FullName;
 
-    public string Version { get; } = "0.1.0." + TimeProvider.System.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+    /// <summary>The version of the build that is packed.</summary>
+    public static string Built { get; } = typeof(Feed).Assembly.GetName().Version!.ToString(3);
+
+    public string Version { get; } =
+        Built + "." + TimeProvider.System.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
 
     public static bool IsRelease => Configuration == "release";
 
@@ -28,7 +32,16 @@ public sealed class Feed : IAsyncLifetime
             Checkout.Root,
             new Dictionary<string, string>(),
             "dotnet",
-            ["pack", "--no-build", "-c", Configuration, "-o", Folder, $"-p:PackageVersion={Version}"]
+            // A Debug build has no documentation files: packing makes them.
+            [
+                "pack",
+                .. IsRelease ? ["--no-build"] : Array.Empty<string>(),
+                "-c",
+                Configuration,
+                "-o",
+                Folder,
+                $"-p:PackageVersion={Version}",
+            ]
         );
         await pack.EndAsync(TestContext.Current.CancellationToken);
     }

@@ -49,13 +49,13 @@ public sealed class The_SBOM_of_a_package(Feed feed)
         listed.ShouldNotContainKey("vite");
     }
 
-    private void ShouldList(IReadOnlyDictionary<string, Component> listed, string id, string version)
+    private static void ShouldList(IReadOnlyDictionary<string, Component> listed, string id, string version)
     {
         listed.ShouldContainKey(id);
         if (id.StartsWith("Coordination.", StringComparison.Ordinal))
         {
             // The feed adds a number to the version of the build it is made of.
-            feed.Version.ShouldStartWith(listed[id].Version + ".");
+            Version.Parse(listed[id].Version).ToString(3).ShouldBe(Feed.Built);
             return;
         }
         listed[id].Version.ShouldBe(version);

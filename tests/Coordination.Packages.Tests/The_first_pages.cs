@@ -87,7 +87,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
     private async Task InstallAsync(Terminal here)
     {
         var page = new PageInHand("docs/operating/command-line.md");
-        (await TypeAsync(here, page.Next("coordination --version").Replace(Pack, "", StringComparison.Ordinal))).ShouldContain("0.1.0");
+        (await TypeAsync(here, page.Next("coordination --version").Replace(Pack, "", StringComparison.Ordinal))).ShouldContain(Feed.Built);
         page.ShouldBeDone();
     }
 

@@ -17,7 +17,7 @@ export default defineConfig({
     target: 'es2023',
     sourcemap: false,
     assetsInlineLimit: 0,
-    reportCompressedSize: true,
+    reportCompressedSize: false,
     rollupOptions: {
       output: {
         entryFileNames: 'assets/[name]-[hash].js',

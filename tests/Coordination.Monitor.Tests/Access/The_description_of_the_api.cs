@@ -9,14 +9,17 @@ namespace Coordination.Monitor.Tests.Access;
 /// <summary>The OpenAPI document is committed, and the page's own types name the same members.</summary>
 public sealed partial class The_description_of_the_api
 {
+#if !DEBUG
     private static readonly JsonSerializerOptions Laid = new() { WriteIndented = true };
 
+    // Its descriptions come from the documentation files, which only a Release build makes.
     [Fact]
     public async Task It_is_the_one_that_was_read()
     {
         var document = await DocumentAsync();
         SnapshotFile.ShouldMatch(document.ToJsonString(Laid), "../../../docs/reference/monitor-openapi.json");
     }
+#endif
 
     [Fact]
     public async Task The_pages_types_have_the_members_of_the_api()
