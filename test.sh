@@ -5,7 +5,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 
 usage() {
     cat <<'TEXT'
-usage: ./test.sh [--unit | --containers | --native | --both] [--full [PART]] [--unsteady NAME…] [--requirements] [--help]
+usage: ./test.sh --quick [PROJECT]
+       ./test.sh [--unit | --containers | --native | --both] [--full [PART]] [--unsteady NAME…] [--requirements] [--servers] [--help]
 
 Builds the solution with the monitor's page, checks the formatting and runs every test project (tests/*Tests). The page's
 tests open it in Chromium; Node.js, Chromium and its fonts are installed with apt-get if they are missing (root or sudo).
@@ -18,6 +19,11 @@ Broker and database tests run on real servers:
                   need containers, which are a broker cluster's
   --both          everything as with (nothing), and on native servers what depends on a server's version or start
   --unit          only the tests that need no server and no browser
+  --servers       prints which servers the other options would use, and does nothing else
+
+  --quick [PROJECT]  an incremental Debug build and the server-free tests of the projects with uncommitted changes (if there
+                  are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
+                  It runs no analyzer and no format check.
 
   --full PART     one long form by itself, in under an hour:
                     faults      100,000 messages and 200 random faults
@@ -30,6 +36,8 @@ Broker and database tests run on real servers:
                     versions    processes of the released version beside today's
                     day         workers away, too few and of two versions
                     compose     the manual's commands that need Docker Compose or minutes
+                    overlap     variants of what the ordinary run shows once: the sample's workers killed, a frozen
+                                broker node, every route of the monitor in every theme and width
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
   --full          everything above, one after the other: about five hours
@@ -41,7 +49,8 @@ A test that fails runs once more, alone. If it passes then, the lines before the
 counterexamples, or that hold a promise about compatibility or security, get no second chance, unless their server did not answer.
 More than three unsteady tests are red, and so is a test program that crashes, runs too long or has no test.
 
-The last line is "N passed, N failed, N skipped"; the exit code is 0 only if nothing failed and nothing was skipped.
+A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
+the exit code is 0 only if nothing failed and nothing was skipped.
 Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (1200; a long form 7200).
 COORDINATION_FAULTS_SEED chooses another course of events for the fault suite; its reports are in artifacts/fault-reports/.
 Needed beforehand: the .NET SDK that global.json names.
@@ -51,12 +60,14 @@ TEXT
 say() { printf '%s %s\n' "$(date +%T)" "$*"; }
 die() { printf 'test.sh: %s\n' "$*" >&2; exit 2; }
 
-want=auto requirements=no full=no part= unsteady=()
+want=auto project= only_servers=no requirements=no full=no part= unsteady=()
 while [ $# -gt 0 ]; do
     case $1 in
-    --unit | --containers | --native | --both)
+    --quick | --unit | --containers | --native | --both)
         [ "$want" = auto ] || die "$1 and --$want exclude each other"
-        want=${1#--} ;;
+        want=${1#--}
+        if [ "$want" = quick ]; then case ${2:-} in '' | -*) ;; *) project=$2; shift ;; esac; fi ;;
+    --servers) only_servers=yes ;;
     --full)
         full=yes
         case ${2:-} in '' | -*) ;; *) part=$2; shift ;; esac ;;
@@ -71,7 +82,11 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
-[ $full = no ] || [ "$want" != unit ] || die "--full and --unit exclude each other"
+case $want in unit | quick)
+    [ $full = no ] || die "--full and --$want exclude each other"
+    [ $only_servers = no ] || die "--$want uses no servers"
+    [ ${#unsteady[@]} = 0 ] || die "--unsteady and --$want exclude each other" ;;
+esac
 
 results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
@@ -84,7 +99,12 @@ export DOTNET_TieredPGO=0 DOTNET_GCgen0size=0x4000000 DOTNET_EnableWriteXorExecu
 # A thread that spins while it waits for work takes the processor of another program.
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
-docker_answers() { [ "$(docker version --format ok 2>/dev/null)" = ok ]; }
+# Only an engine knows the server's version: a client alone prints any other format. An engine that hangs does not count.
+docker_answers() {
+    local limit=() version
+    ! command -v timeout >/dev/null || limit=(timeout 10)
+    version=$(${limit[@]+"${limit[@]}"} docker version --format '{{.Server.Version}}' 2>/dev/null) && [[ $version == [0-9]* ]]
+}
 has_rabbitmq() { [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || [ -x /opt/rabbitmq/sbin/rabbitmq-server ]; }
 has_postgresql() { command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 
@@ -197,14 +217,17 @@ side_by_side() {
     return $code
 }
 
-build() {
+need_dotnet() {
     command -v dotnet >/dev/null || die "no dotnet here. Install the .NET 10 SDK: https://dotnet.microsoft.com/download"
     dotnet --version >/dev/null 2>&1 || { dotnet --version || true; die "the .NET SDK that global.json names is not installed"; }
-    install_node
     mkdir -p "$results"
+}
+
+build() {
+    install_node
     say "building"
     side_by_side check_format compile
-    # The build has installed what the page needs, and checked its types.
+    # The Release build has installed what the page needs, and checked its types.
     side_by_side lint_page test_page
 }
 
@@ -220,11 +243,32 @@ choose_servers() {
             first=native
             [ "$want" = auto ] || say "no Docker engine answers: native servers only"
         fi ;;
-    containers) docker_answers || die "--containers: no Docker engine answers (docker version)" ;;
+    containers) docker_answers || die "no Docker engine answers, which --containers needs: start one, or run ./test.sh --native." ;;
     esac
-    if [ "$first" = native ] || [ "$second" = native ] || [ "$part" = native ] || [ "$full$part" = yes ]; then install_native_servers; fi
 }
 
+prepare_servers() {
+    # The tests talk to the engine of the client's context (Docker Desktop, rootless Docker) too.
+    if [ "$first" = containers ] && [ -z "${DOCKER_HOST:-}" ]; then
+        DOCKER_HOST=$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null) || true
+        case $DOCKER_HOST in unix:///var/run/docker.sock) ;; unix://*) export DOCKER_HOST ;; esac
+    fi
+    if [ "$first" = native ] || [ "$second" = native ] || [ "$part" = native ] || [ "$full$part" = yes ]; then install_native_servers; fi
+    say "servers: $first${second:+ and $second}"
+}
+
+if [ $only_servers = yes ]; then
+    choose_servers
+    echo "$first${second:+ $second}"
+    exit
+fi
+need_dotnet
+if [ "$want" = quick ]; then
+    # Otherwise each commit changes the version of every assembly, and all of them are compiled again.
+    export CountCommits=false EnableSourceControlManagerQueries=false
+    step runner dotnet build tests/Coordination.TestRun
+    exec artifacts/bin/Coordination.TestRun/debug/Coordination.TestRun quick ${project:+"$project"}
+fi
 if [ "$want" = unit ]; then
     build
     exec "$run" unit
@@ -235,6 +279,7 @@ if [ $requirements = yes ] && [ -x "$run" ] && [ -e "$results/full/commit" ] && 
 fi
 
 choose_servers
+prepare_servers
 install_browser
 install_pika
 build
@@ -243,6 +288,8 @@ code=0
 if [ $full = no ] || [ -z "$part" ]; then
     # shellcheck disable=SC2086
     "$run" ordinary "$first" $second || code=$?
+    # The runner could not begin, and has said why.
+    [ $code != 2 ] || exit 2
     git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true
 fi
 if [ $full = yes ]; then "$run" full "$first" $part || code=$?; fi

@@ -12,6 +12,9 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
 
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Whether it is left out on native servers.</summary>
+    public bool NeedsContainers { get; init; }
+
     public static readonly IReadOnlyList<LongForm> All =
     [
         new("faults", "100,000 messages and 200 random faults", Faults, ["-class", "*.A_fleet_under_faults"])
@@ -22,7 +25,14 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
             "matrix",
             "1,000 processes killed around effects and calls of runs, and work stopped under load",
             Faults,
-            ["-class", "*.Effects_of_killed_processes", "-class", "*.Trees_of_killed_processes"]
+            [
+                "-class",
+                "*.Effects_of_killed_processes",
+                "-class",
+                "*.Trees_of_killed_processes",
+                "-class",
+                "*.A_step_of_twelve_effects_killed_at_each",
+            ]
         )
         {
             Environment = With("COORDINATION_FAULTS", "long"),
@@ -71,6 +81,17 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_COMPOSE", "1"),
         },
+        new("overlap", "the sample's workers killed on servers", EndToEnd, Part.Where("long=overlap")),
+        new("overlap", "a frozen node of a broker cluster", "Coordination.Edges.Tests", Part.Where("long=overlap"))
+        {
+            NeedsContainers = true,
+        },
+        new(
+            "overlap",
+            "every route of the monitor in every theme and width",
+            "Coordination.Monitor.Browser.Tests",
+            Part.Where("long=overlap")
+        ),
         new("packages", "two builds of one commit, compared", "Coordination.Packages.Tests", Part.Where("long=packages"))
         {
             Environment = With("COORDINATION_PACK_TWICE", "1"),

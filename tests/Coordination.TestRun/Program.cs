@@ -1,8 +1,10 @@
 using System.Globalization;
+using Coordination.Testing;
 using Coordination.TestRun;
 
 // Runs the test programs that test.sh has built, and says what comes of it. The exit code is that of the run.
 const string Usage = """
+    Coordination.TestRun quick [PROJECT]               builds and runs the server-free tests of the changed projects, or of this one
     Coordination.TestRun unit                          what needs no server
     Coordination.TestRun ordinary SERVERS [SERVERS]    everything on the first kind (containers, native), what depends on a server's version or start on the second
     Coordination.TestRun full SERVERS [PART]           the long forms, or one of them
@@ -13,18 +15,17 @@ const string Usage = """
 var root = Directory.GetCurrentDirectory();
 if (!Directory.Exists(Path.Combine(root, "tests")))
     return Refuse($"Start it in the repository's root.\n{Usage}");
-var programs = TestProgram.All(root);
-var results = Path.Combine(
-    root,
-    "artifacts",
-    "test-results",
-    args is ["unit", ..] ? "unit"
-        : args is ["unsteady", ..] ? "unsteady"
-        : "full"
-);
+var programs = TestProgram.All(root, args is ["quick", ..] ? "debug" : "release");
+var results = Path.Combine(root, "artifacts", "test-results", args is ["quick" or "unit" or "unsteady", ..] ? args[0] : "full");
 if (args is ["requirements"])
     return Requirements.Tell(ProjectResult.ReadAll([results]));
 
+if (args is ["quick", ..])
+{
+    (programs, var exitCode) = await new QuickRun(root).PrepareAsync(args.ElementAtOrDefault(1), programs);
+    if (programs.Count == 0)
+        return exitCode;
+}
 if (programs.FirstOrDefault(program => !File.Exists(program.File)) is { } unbuilt)
     return Refuse($"There is no {unbuilt.File}: add its project to Coordination.sln, and let ./test.sh build it.");
 var seconds = args is ["full", ..] ? 7_200 : 1_200;
@@ -35,28 +36,35 @@ if (
     return Refuse($"COORDINATION_TEST_LIMIT is \"{given}\": expected seconds, from 1 to 86400.");
 
 await using var servers = new SharedServers(root);
-IReadOnlyList<Phase>? phases = args switch
+try
 {
-    ["unit"] => Schedule.Unit(programs),
-    ["ordinary", var first] => Schedule.Ordinary(programs, first),
-    ["ordinary", var first, var second] => Schedule.Ordinary(programs, first, second, await servers.AreAlikeAsync(first, second)),
-    ["full", var kind] => Schedule.Full(programs, kind),
-    ["full", var kind, var name] => Schedule.Full(programs, kind, name),
-    ["unsteady", var kind, _, ..] => Schedule.Repeated(programs, kind, args[2..]),
-    _ => null,
-};
-if (phases is null)
-    return Refuse(Usage);
+    IReadOnlyList<Phase>? phases = args switch
+    {
+        ["quick", ..] or ["unit"] => Schedule.Unit(programs),
+        ["ordinary", var first] => Schedule.Ordinary(programs, first),
+        ["ordinary", var first, var second] => Schedule.Ordinary(programs, first, second, await servers.AreAlikeAsync(first, second)),
+        ["full", var kind] => Schedule.Full(programs, kind),
+        ["full", var kind, var name] => Schedule.Full(programs, kind, name),
+        ["unsteady", var kind, _, ..] => Schedule.Repeated(programs, kind, args[2..]),
+        _ => null,
+    };
+    if (phases is null)
+        return Refuse(Usage);
 
-if (Directory.Exists(results))
-    Directory.Delete(results, recursive: true);
-var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync));
+    if (Directory.Exists(results))
+        Directory.Delete(results, recursive: true);
+    var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync));
 
-// Whoever asks whether a test is steady must hear of every failure.
-var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
-foreach (var line in verdict.Lines())
-    Console.WriteLine(line);
-return verdict.IsGreen ? 0 : 1;
+    // Whoever asks whether a test is steady must hear of every failure.
+    var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
+    foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(verdict.Lines()))
+        Console.WriteLine(line);
+    return verdict.IsGreen ? 0 : 1;
+}
+catch (ServerUnavailableException unavailable)
+{
+    return Refuse($"test.sh: {unavailable.Message}");
+}
 
 static int Refuse(string why)
 {

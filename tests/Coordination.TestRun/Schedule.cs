@@ -77,7 +77,7 @@ internal static class Schedule
         return
         [
             .. from form in LongForm.All
-            where name is null || name == form.Name
+            where (name is null || name == form.Name) && !(form.NeedsContainers && servers == NativeServers)
             from program in programs
             where program.Name == form.Program
             select new Phase(form.Name, AtOnce: 1, [new Part(program, servers, form.Name, form.Choice) { Environment = form.Environment }])

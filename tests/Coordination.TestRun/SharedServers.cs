@@ -63,13 +63,46 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
 
     private sealed record Running(RabbitServer Rabbit, PostgresServer Postgres)
     {
+        private const int LongestCause = 160;
+
         public static async Task<Running> StartAsync(ServerMode mode, string root)
         {
-            var rabbit = RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork: true);
-            var postgres = PostgresServer.StartAsync(mode, shared: true, durable: false, CancellationToken.None, hostNetwork: true);
+            var rabbit = StartAsync(
+                "RabbitMQ",
+                () => RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork: true)
+            );
+            var postgres = StartAsync(
+                "PostgreSQL",
+                () => PostgresServer.StartAsync(mode, shared: true, durable: false, CancellationToken.None, hostNetwork: true)
+            );
             // Making the tables takes longer than most of what is tested on them.
             await (await postgres).InstallAsync(database => MigrateAsync(root, database), CancellationToken.None);
             return new Running(await rabbit, await postgres);
+
+            async Task<T> StartAsync<T>(string server, Func<Task<T>> start)
+            {
+                try
+                {
+                    return await start();
+                }
+                catch (Exception failure)
+                {
+                    var log = Path.Combine("artifacts", "test-results", $"{server}-start.log");
+                    Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, log))!);
+                    await File.WriteAllTextAsync(Path.Combine(root, log), failure.ToString());
+                    throw new ServerUnavailableException(Explain(server, mode, failure, log), failure);
+                }
+            }
+        }
+
+        private static string Explain(string server, ServerMode mode, Exception failure, string log)
+        {
+            var cause = failure.Message.Split('\n')[0].Trim().TrimEnd('.', ':');
+            if (cause.Length > LongestCause)
+                cause = cause[..LongestCause] + "…";
+            return mode == ServerMode.Containers
+                ? $"{server} did not start in a container ({cause}; details in {log}): check that Docker can pull and run images, or run ./test.sh --native."
+                : $"{server} did not start as a local process ({cause}; details in {log}): repair its installation, or start a Docker engine and run ./test.sh --containers.";
         }
 
         private static async Task MigrateAsync(string root, string database)

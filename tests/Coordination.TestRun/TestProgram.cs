@@ -37,13 +37,13 @@ internal sealed record TestProgram(string Name, string File)
         return System.IO.File.ReadAllBytes(File + ".dll").AsSpan().IndexOf(stored) >= 0;
     }
 
-    public static IReadOnlyList<TestProgram> All(string root) =>
+    public static IReadOnlyList<TestProgram> All(string root, string configuration = "release") =>
         [
             .. Directory
                 .EnumerateFiles(Path.Combine(root, "tests"), "*.Tests.csproj", SearchOption.AllDirectories)
                 .Select(project => Path.GetFileNameWithoutExtension(project))
                 .OrderBy(name => Array.IndexOf(Longest, name) is var place and >= 0 ? place : Longest.Length)
                 .ThenBy(name => name, StringComparer.Ordinal)
-                .Select(name => new TestProgram(name, Path.Combine(root, "artifacts", "bin", name, "release", name))),
+                .Select(name => new TestProgram(name, Path.Combine(root, "artifacts", "bin", name, configuration, name))),
         ];
 }

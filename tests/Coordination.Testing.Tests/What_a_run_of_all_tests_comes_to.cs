@@ -73,6 +73,20 @@ public sealed class What_a_run_of_all_tests_comes_to
         new Verdict([Program()], []).IsGreen.ShouldBeFalse();
     }
 
+    [Fact]
+    public void Its_twenty_slowest_classes_are_listed_with_the_sum_of_their_tests()
+    {
+        var single = Enumerable
+            .Range(1, 25)
+            .Select(seconds => new TestResult("test", $"Tests.Class{seconds}.Method", "Pass", seconds, "", []));
+        var program = Program([.. single, new TestResult("other", "Tests.Class2.Other", "Fail", 30.5, "", [])]);
+
+        var lines = SlowestClasses.Lines([program]).Select(line => line.Trim()).ToList();
+
+        lines.Count.ShouldBe(1 + 20);
+        lines[1..3].ShouldBe(["32.5 s  Tests.Class2 (containers)", "25.0 s  Tests.Class25 (containers)"]);
+    }
+
     private static IReadOnlyList<string> Repeated(params ProjectResult[] results) =>
         [.. Verdict.WorthRepeating(results).Select(one => one.Test.Name)];
 
