@@ -31,7 +31,7 @@ public sealed class A_cluster_that_loses_a_node
         );
     }
 
-    [Fact]
+    [Fact, Trait("long", "overlap")]
     public async Task By_a_freeze_of_twenty_seconds_loses_nothing_and_doubles_nothing()
     {
         var ct = TestContext.Current.CancellationToken;

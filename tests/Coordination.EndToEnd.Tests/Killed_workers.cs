@@ -7,6 +7,7 @@ namespace Coordination.EndToEnd.Tests;
 [Trait("needs", "servers")]
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
+[Trait("long", "overlap")]
 public sealed class Killed_workers
 {
     private const int Tickets = 200;

@@ -12,6 +12,23 @@ namespace Coordination.Faults.Tests;
 [Trait("run", "alone")]
 public sealed class A_fleet_under_faults
 {
+    // The targeted faults kill hosts and feeders. A_broker_that_is_away, Missing_queues and Alarms have the three faults of the broker.
+    private static readonly string[] TestedElsewhere =
+    [
+        FaultClass.HostKilled,
+        FaultClass.FeederKilled,
+        FaultClass.BrokerRestarted,
+        FaultClass.QueueDeleted,
+        FaultClass.MemoryAlarm,
+    ];
+
+    private static readonly SuiteSettings Ordinary = SuiteSettings.Short with
+    {
+        LeftOut = TestedElsewhere,
+        RandomFaults = FaultClass.All.Count - TestedElsewhere.Length,
+        Messages = 3_000,
+    };
+
     [Fact]
     [Trait("req", "OBX-02")]
     [Trait("req", "WAL-12")]
@@ -32,7 +49,7 @@ public sealed class A_fleet_under_faults
     {
         if (Environment.GetEnvironmentVariable("COORDINATION_FAULTS") != "long")
         {
-            return [SuiteSettings.Short.WithEnvironment()];
+            return [Ordinary.WithEnvironment()];
         }
 
         var seed = int.Parse(Environment.GetEnvironmentVariable("COORDINATION_FAULTS_SEED") ?? "1", CultureInfo.InvariantCulture);

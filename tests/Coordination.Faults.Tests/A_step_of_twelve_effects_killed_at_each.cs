@@ -14,6 +14,9 @@ namespace Coordination.Faults.Tests;
 public sealed class A_step_of_twelve_effects_killed_at_each
 {
     private const int Effects = 12;
+
+    // The first six are each class of effect with and without a committed outcome. The long form kills at all twelve.
+    private static readonly int Kills = Environment.GetEnvironmentVariable("COORDINATION_FAULTS") == "long" ? Effects : 6;
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
     [Fact]
@@ -21,7 +24,7 @@ public sealed class A_step_of_twelve_effects_killed_at_each
     public async Task Makes_each_effect_and_model_call_once_and_goes_on_within_the_lease_and_five_seconds()
     {
         // The last one leaves a call to be made: the others have one after them.
-        var points = Enumerable.Range(1, Effects).Select(effect => new TakeoverPoint(effect, Recorded: effect % 2 == 1)).ToList();
+        var points = Enumerable.Range(1, Kills).Select(effect => new TakeoverPoint(effect, Recorded: effect % 2 == 1)).ToList();
 
         var takeovers = await new TakeoverSuite(Effects, Lease, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             points,

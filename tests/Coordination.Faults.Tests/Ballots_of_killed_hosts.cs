@@ -19,13 +19,21 @@ public sealed class Ballots_of_killed_hosts
         CultureInfo.InvariantCulture
     );
 
+    // The points of the relay and of every unit of work are those at which A_fleet_under_faults kills.
+    private static readonly BallotSettings Ordinary = BallotSettings.Short with
+    {
+        Points = ["C1", "C2", "C3", "C4", "C5", "S1", "S2"],
+        Kills = 7,
+        Ballots = 100,
+    };
+
     [Fact]
     [Trait("req", "VOTE-15")]
     [Trait("req", "VOTE-04")]
     [Trait("req", "VOTE-03")]
     public async Task Are_decided_once_and_as_they_must_be()
     {
-        var report = await RunAsync((IsLong ? BallotSettings.Full : BallotSettings.Short) with { Seed = Seed });
+        var report = await RunAsync((IsLong ? BallotSettings.Full : Ordinary) with { Seed = Seed });
 
         report.Violations.ShouldBeEmpty(report.Summary());
         report.Void.ShouldBeEmpty(report.Summary());

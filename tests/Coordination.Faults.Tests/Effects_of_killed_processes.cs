@@ -19,6 +19,13 @@ public sealed class Effects_of_killed_processes
         CultureInfo.InvariantCulture
     );
 
+    // C1 to C5 are the commit points of messages, at which A_fleet_under_faults kills.
+    private static readonly MatrixSettings Ordinary = MatrixSettings.Short with
+    {
+        Points = ["C6", "C7", "C8", "C9", "C10", "R", "Z"],
+        Runs = 50,
+    };
+
     [Fact]
     [Trait("req", "WAL-13")]
     [Trait("req", "WAL-01")]
@@ -27,7 +34,7 @@ public sealed class Effects_of_killed_processes
     [Trait("req", "WAL-06")]
     public async Task Happen_as_often_as_their_class_promises()
     {
-        var report = await RunAsync((IsLong ? MatrixSettings.Full : MatrixSettings.Short) with { Seed = Seed });
+        var report = await RunAsync((IsLong ? MatrixSettings.Full : Ordinary) with { Seed = Seed });
 
         report.Violations.ShouldBeEmpty(report.Summary());
         report.Void.ShouldBeEmpty(report.Summary());

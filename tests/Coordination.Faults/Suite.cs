@@ -94,14 +94,14 @@ public sealed class Suite(SuiteSettings settings, Action<string> tell)
 
         // A targeted fault always meets work: a process passes a failpoint only with a message in its hands, which may be of no open run.
         var idle = faults
-            .Where(fault => FaultClass.For(settings.BrokerNodes).Contains(fault.Class))
+            .Where(fault => settings.FaultClasses.Contains(fault.Class))
             .GroupBy(fault => fault.Class)
             .Where(faults => faults.All(fault => fault.OpenRuns == 0))
             .Select(faults => faults.Key);
         reasons.AddRange(idle.Select(fault => $"'{fault}' never met a busy system"));
-        if (settings.RandomFaults >= FaultClass.For(settings.BrokerNodes).Count)
+        if (settings.RandomFaults >= settings.FaultClasses.Count)
         {
-            var missing = FaultClass.For(settings.BrokerNodes).Except(faults.Select(fault => fault.Class));
+            var missing = settings.FaultClasses.Except(faults.Select(fault => fault.Class));
             reasons.AddRange(missing.Select(fault => $"'{fault}' was never carried out"));
         }
 

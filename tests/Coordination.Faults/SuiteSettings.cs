@@ -18,6 +18,12 @@ public sealed record SuiteSettings
     /// <summary>Random faults, in this slice.</summary>
     public int RandomFaults { get; init; } = FaultClass.All.Count;
 
+    /// <summary>Classes of random faults that are not injected.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
+    /// <summary>The classes from which random faults are drawn.</summary>
+    public IReadOnlyList<string> FaultClasses => [.. FaultClass.For(BrokerNodes).Except(LeftOut)];
+
     /// <summary>Messages stored in the outbox before healing, in this slice.</summary>
     public int Messages { get; init; } = 5_000;
 

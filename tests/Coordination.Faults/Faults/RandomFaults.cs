@@ -35,7 +35,7 @@ internal sealed class RandomFaults(World world, ProcessFleet fleet, Progress pro
         {
             if (waiting.Count < 2)
             {
-                foreach (var next in FaultClass.For(settings.BrokerNodes).OrderBy(_ => random.Next()).ToList())
+                foreach (var next in settings.FaultClasses.OrderBy(_ => random.Next()).ToList())
                 {
                     waiting.Enqueue(next);
                 }

@@ -9,12 +9,16 @@ namespace Coordination.Monitor.Browser.Tests.Hostile;
 [Trait("kind", "security")]
 public sealed class When_every_answer_is_hostile(Chromium chromium, World world)
 {
-    /// <param name="number">A payload for every field; null: to each field another, the same in every run.</param>
-    [Theory, Trait("req", "OPS-01")]
-    [InlineData(null)]
+    [Fact, Trait("req", "OPS-01")]
+    public Task Whatever_the_API_says_in_any_free_field_stays_text() => EveryPageShouldBeHarmlessAsync(null);
+
+    [Theory, Trait("req", "OPS-01"), Trait("long", "overlap")]
     [InlineData(184)] // control characters
     [InlineData(212)] // what every object has
-    public async Task Whatever_the_API_says_in_any_free_field_stays_text(int? number)
+    public Task One_payload_in_every_free_field_stays_text(int number) => EveryPageShouldBeHarmlessAsync(number);
+
+    /// <param name="number">A payload for every field; null: to each field another, the same in every run.</param>
+    private async Task EveryPageShouldBeHarmlessAsync(int? number)
     {
         var seeded = await world.SeededAsync();
         await using var tab = await Tab.OpenAsync(chromium, seeded.Host);

@@ -4,9 +4,11 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Showing;
 
-/// <summary>Every route on a desk and on a phone, one of them light and one dark: its heading and its content, a silent console, an unbroken policy, and no rule of accessibility broken.</summary>
+/// <summary>A route on a desktop or a phone, in the light or the dark theme: its heading and its content, a silent console, an unbroken policy, and no rule of accessibility broken.</summary>
 public abstract class PageOpening(Chromium chromium, World world) : IAsyncLifetime
 {
+    private protected static readonly (int Width, bool Dark)[] Looks = [(1440, false), (390, true), (1440, true), (390, false)];
+
     private Seeded seeded = null!;
     private Tab tab = null!;
 
@@ -22,7 +24,11 @@ public abstract class PageOpening(Chromium chromium, World world) : IAsyncLifeti
         GC.SuppressFinalize(this);
     }
 
-    private protected async Task ShouldShowWhatItIsForAsync(string name)
+    /// <summary>The routes take the looks in turn.</summary>
+    private protected Task ShouldShowWhatItIsForAsync(string name) =>
+        ShouldShowWhatItIsForAsync(name, [Looks[Places.All.ToList().IndexOf(Places.Of(name)) % Looks.Length]]);
+
+    private protected async Task ShouldShowWhatItIsForAsync(string name, (int Width, bool Dark)[] looks)
     {
         var place = Places.Of(name);
         await tab.GoAsync(place.Route(seeded));
@@ -30,9 +36,7 @@ public abstract class PageOpening(Chromium chromium, World world) : IAsyncLifeti
         await Assertions.Expect(tab.Page.Locator("main h1").First).ToContainTextAsync(place.Heading);
         await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync(place.Shows);
         List<string> broken = [];
-        // Colours do not depend on the width, nor what is cut off on the colours. Which goes with which alternates.
-        var isWideDark = Places.All.ToList().IndexOf(place) % 2 == 1;
-        foreach (var (width, dark) in new[] { (1440, isWideDark), (390, !isWideDark) })
+        foreach (var (width, dark) in looks)
         {
             var look = $"{width}-{(dark ? "dark" : "light")}";
             await tab.Page.SetViewportSizeAsync(width, 900);
@@ -41,7 +45,7 @@ public abstract class PageOpening(Chromium chromium, World world) : IAsyncLifeti
             // A graph is laid out anew for a phone.
             await tab.SettleAsync();
             await Shots.TakeAsync(tab.Page, $"{name.Replace(": ", "-", StringComparison.Ordinal).Replace(' ', '-')}-{look}");
-            var violations = width == 1440 ? await Axe.ViolationsAsync(tab.Page) : await Axe.ViolationsOfLookAsync(tab.Page);
+            var violations = (width, dark) == looks[0] ? await Axe.ViolationsAsync(tab.Page) : await Axe.ViolationsOfLookAsync(tab.Page);
             broken.AddRange(violations.Select(violation => $"{look}: {violation}"));
             if (await Layout.OverflowAsync(tab.Page) is { } cut)
                 broken.Add($"{look}: {cut}");
@@ -66,4 +70,13 @@ public sealed class When_a_page_of_a_run_is_opened(Chromium chromium, World worl
 {
     [Theory, MemberData(nameof(Places.OfRuns), MemberType = typeof(Places)), Trait("req", "OPS-01")]
     public Task It_shows_what_it_is_for(string name) => ShouldShowWhatItIsForAsync(name);
+}
+
+[Trait("long", "overlap")]
+public sealed class When_a_page_is_opened_in_every_look(Chromium chromium, World world) : PageOpening(chromium, world)
+{
+    [Theory, Trait("req", "OPS-01")]
+    [MemberData(nameof(Places.Others), MemberType = typeof(Places))]
+    [MemberData(nameof(Places.OfRuns), MemberType = typeof(Places))]
+    public Task It_shows_what_it_is_for(string name) => ShouldShowWhatItIsForAsync(name, Looks);
 }

@@ -24,10 +24,13 @@ public sealed class When_eyes_and_windows_differ(Chromium chromium, World world)
         "flow",
     ];
 
-    [Theory, Trait("req", "OPS-01")]
-    [InlineData(320, 640, "reflow")]
-    [InlineData(720, 450, "zoom")]
-    public async Task Nothing_is_cut_off_sideways(int width, int height, string kind)
+    [Fact, Trait("req", "OPS-01")]
+    public Task Nothing_is_cut_off_in_the_narrowest_window() => NothingShouldBeCutOffAsync(320, 640, "reflow");
+
+    [Fact, Trait("req", "OPS-01"), Trait("long", "overlap")]
+    public Task Nothing_is_cut_off_at_twice_the_size() => NothingShouldBeCutOffAsync(720, 450, "zoom");
+
+    private async Task NothingShouldBeCutOffAsync(int width, int height, string kind)
     {
         var seeded = await world.SeededAsync();
         await using var tab = await Tab.OpenAsync(chromium, seeded.Host, new TabOptions(width, height));
