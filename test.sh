@@ -33,7 +33,7 @@ Broker and database tests run on real servers:
                     step        a step of five minutes
                     properties  30,000 random courses of runs and ballots, 3,000 replays of records
                     simulation  20,000 simulated courses of events, or as many as fifty minutes allow
-                    versions    processes of the released version beside today's
+                    versions    processes of each release beside today's
                     day         workers away, too few and of two versions
                     compose     the manual's commands that need Docker Compose or minutes
                     overlap     variants of what the ordinary run shows once: the sample's workers killed, a frozen

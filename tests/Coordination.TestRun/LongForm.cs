@@ -67,7 +67,7 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("SIMULATION_SEEDS", "20000"),
         },
-        new("versions", "processes of the released version beside today's", Faults, Part.Where("long=versions")),
+        new("versions", "processes of each release beside today's", Faults, Part.Where("long=versions")),
         new("day", "workers away, too few and of two versions", Faults, Part.Where("long=day"))
         {
             Environment = With("COORDINATION_FAULTS", "long"),

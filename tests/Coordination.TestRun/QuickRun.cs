@@ -87,6 +87,7 @@ internal sealed class QuickRun(string root)
             new ProcessStartInfo("git", arguments)
             {
                 WorkingDirectory = root,
+                UseShellExecute = false,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             }

@@ -64,6 +64,7 @@ public sealed class The_choice_of_servers : IDisposable
         var script = Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "test.sh");
         var start = new ProcessStartInfo("/bin/bash", [script, "--servers", .. option.Split(' ', StringSplitOptions.RemoveEmptyEntries)])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment = { ["PATH"] = path.FullName },
