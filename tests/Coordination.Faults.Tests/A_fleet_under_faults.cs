@@ -12,12 +12,13 @@ namespace Coordination.Faults.Tests;
 [Trait("run", "alone")]
 public sealed class A_fleet_under_faults
 {
-    // The targeted faults kill hosts and feeders. A_broker_that_is_away, Missing_queues and Alarms have the three faults of the broker.
+    // The targeted faults kill hosts and feeders. A_broker_that_is_away, A_cluster_that_loses_a_node, Missing_queues and Alarms have the faults of the broker.
     private static readonly string[] TestedElsewhere =
     [
         FaultClass.HostKilled,
         FaultClass.FeederKilled,
         FaultClass.BrokerRestarted,
+        FaultClass.BrokerKilled,
         FaultClass.QueueDeleted,
         FaultClass.MemoryAlarm,
     ];

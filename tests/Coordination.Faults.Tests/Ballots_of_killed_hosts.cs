@@ -33,11 +33,13 @@ public sealed class Ballots_of_killed_hosts
     [Trait("req", "VOTE-03")]
     public async Task Are_decided_once_and_as_they_must_be()
     {
-        var report = await RunAsync((IsLong ? BallotSettings.Full : Ordinary) with { Seed = Seed });
+        var settings = IsLong ? BallotSettings.Full : Ordinary;
+
+        var report = await RunAsync(settings with { Seed = Seed });
 
         report.Violations.ShouldBeEmpty(report.Summary());
         report.Void.ShouldBeEmpty(report.Summary());
-        report.Points.ShouldAllBe(point => point.Kills >= 1, report.Summary());
+        report.Points.Count(point => point.Kills >= 1).ShouldBe(IsLong ? BallotPoint.All.Count : Ordinary.Points.Count, report.Summary());
     }
 
     [Fact]

@@ -32,6 +32,7 @@ public sealed class Trees_of_killed_processes
 
     [Fact]
     [Trait("req", "BKP-06")]
+    [Trait("long", "matrix")]
     public async Task Do_nothing_after_the_answer_to_a_stop_and_everything_after_its_end()
     {
         var settings = IsLong ? TreeSettings.FullStop : TreeSettings.ShortStop;

@@ -81,6 +81,7 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_COMPOSE", "1"),
         },
+        new("overlap", "a test's own broker, stopped and killed", "Coordination.Testing.Tests", Part.Where("long=overlap")),
         new("overlap", "the sample's workers killed on servers", EndToEnd, Part.Where("long=overlap")),
         new("overlap", "a frozen node of a broker cluster", "Coordination.Edges.Tests", Part.Where("long=overlap"))
         {

@@ -7,7 +7,8 @@ public sealed class DedicatedServers
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Fact]
+    // The tests of brokers that are away use all of this.
+    [Fact, Trait("long", "overlap")]
     public async Task A_broker_can_be_asked_by_its_own_tool_and_keeps_address_and_messages_over_a_stop_and_a_kill()
     {
         await using var rabbit = await TestServers.StartDedicatedRabbitAsync(Ct);

@@ -10,19 +10,27 @@ public sealed class When_a_page_cannot_be_read(Chromium chromium, World world) :
 {
     private Seeded seeded = null!;
 
+    // All pages show an error with the same component. The ordinary run takes one page of each layout.
+    private static readonly string[] Samples = ["overview", "runs", "a run: timeline", "an open ballot", "dead letters", "an agent"];
+
+    public static TheoryData<string> Some => [.. Samples];
+
     // The views of a run fail as one while the run cannot be read. Settings reads nothing.
     public static IEnumerable<TheoryDataRow<string>> Names =>
         Places
             .All.Select(place => place.Name)
             .Where(name => name is "a run: timeline" or "a run: graph" || !name.StartsWith("a run", StringComparison.Ordinal))
-            .Where(name => name != "settings")
+            .Where(name => name != "settings" && !Samples.Contains(name))
             .Select(name => new TheoryDataRow<string>(name));
 
     public async ValueTask InitializeAsync() => seeded = await world.SeededAsync();
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    [Theory, MemberData(nameof(Names)), Trait("req", "OPS-01")]
+    [Theory, MemberData(nameof(Names)), Trait("req", "OPS-01"), Trait("long", "overlap")]
+    public Task Every_other_page_says_so_too(string name) => An_error_says_what_failed_with_its_trace_and_can_be_tried_again(name);
+
+    [Theory, MemberData(nameof(Some)), Trait("req", "OPS-01")]
     public async Task An_error_says_what_failed_with_its_trace_and_can_be_tried_again(string name)
     {
         await using var tab = await Tab.OpenAsync(chromium, seeded.Host);

@@ -497,7 +497,6 @@ public sealed class EmbeddedWork : WorkContract
 }
 
 [Trait("needs", "servers")]
-[Trait("depends", "server-version")]
 public sealed class WorkOnServers : WorkContract
 {
     private protected override Task<WorkHost> StartAsync() => WorkHost.OnServersAsync(TestContext.Current.CancellationToken);

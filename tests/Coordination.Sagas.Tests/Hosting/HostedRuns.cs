@@ -374,7 +374,6 @@ public sealed class Runs_embedded : HostedRuns, IDisposable
 }
 
 [Trait("needs", "servers")]
-[Trait("depends", "server-version")]
 public sealed partial class Runs_on_broker_and_database : HostedRuns
 {
     private protected override async ValueTask<RunHost> StartAsync(Action<RunsOptions>? options = null)
