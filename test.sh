@@ -64,7 +64,7 @@ want=auto project= only_servers=no requirements=no full=no part= unsteady=()
 while [ $# -gt 0 ]; do
     case $1 in
     --quick | --unit | --containers | --native | --both)
-        [ "$want" = auto ] || die "$1 and --$want exclude each other"
+        [ "$want" = auto ] || [ "--$want" = "$1" ] || die "$1 and --$want exclude each other"
         want=${1#--}
         if [ "$want" = quick ]; then case ${2:-} in '' | -*) ;; *) project=$2; shift ;; esac; fi ;;
     --servers) only_servers=yes ;;
@@ -84,6 +84,7 @@ while [ $# -gt 0 ]; do
 done
 case $want in unit | quick)
     [ $full = no ] || die "--full and --$want exclude each other"
+    [ $requirements = no ] || [ "$want" = unit ] || die "--requirements and --$want exclude each other"
     [ $only_servers = no ] || die "--$want uses no servers"
     [ ${#unsteady[@]} = 0 ] || die "--unsteady and --$want exclude each other" ;;
 esac

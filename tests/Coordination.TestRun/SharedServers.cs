@@ -67,6 +67,9 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
 
         public static async Task<Running> StartAsync(ServerMode mode, string root)
         {
+            // Testcontainers would fall back to another engine than the one that DOCKER_HOST names.
+            if (mode == ServerMode.Containers && !await DockerEngine.AnswersAsync(CancellationToken.None))
+                throw new ServerUnavailableException("the Docker engine does not answer: start it, or run ./test.sh --native.");
             var rabbit = StartAsync(
                 "RabbitMQ",
                 () => RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork: true)
@@ -97,7 +100,7 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
 
         private static string Explain(string server, ServerMode mode, Exception failure, string log)
         {
-            var cause = failure.Message.Split('\n')[0].Trim().TrimEnd('.', ':');
+            var cause = failure.Message.Split(["\n", ". "], StringSplitOptions.None)[0].Trim().TrimEnd('.', ':');
             if (cause.Length > LongestCause)
                 cause = cause[..LongestCause] + "…";
             return mode == ServerMode.Containers
