@@ -29,8 +29,9 @@ public sealed class The_version : IDisposable
     [InlineData("git clone -q origin copy && options=-p:Version=1.2.3", "1.2.3")]
     public async Task Counts_the_commits_since_the_release_where_there_is_a_history(string copy, string version)
     {
+        // ./test.sh --quick turns counting off through the environment.
         const string Print =
-            "dotnet msbuild copy/version.proj -t:CountCommits -p:PreviousRelease=$release -getProperty:PackageVersion $options";
+            "dotnet msbuild copy/version.proj -t:CountCommits -p:CountCommits=true -p:PreviousRelease=$release -getProperty:PackageVersion $options";
 
         (await RunAsync("sh", "-ec", $"{Repository}\n{copy}\n{Print}", Checkout.Root)).ShouldBe(version);
     }

@@ -55,7 +55,7 @@ try
         Directory.Delete(results, recursive: true);
     var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync));
 
-    // Whoever asks whether a test is steady must hear of every failure.
+    // --unsteady looks for flaky tests, so it retries no failure.
     var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
     foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(verdict.Lines()))
         Console.WriteLine(line);

@@ -39,7 +39,7 @@ internal sealed class Fallbacks(StepJournal journal)
     }
 
     /// <summary>
-    /// The attempt has failed. The next one makes the calls whose failure the agent has let pass after all, and those in whose place it has done nothing.
+    /// The attempt has failed. The next one makes the calls whose failure the agent has let pass after all, and those for which it made no fallback call.
     /// </summary>
     public void Revoke(Exception error)
     {

@@ -136,8 +136,8 @@ internal sealed class ReplayGuard(
         || (Answers(earlier).All(answer => answer.Allowed) && Answers(earlier).Any(answer => IsRequested(answer.NewKey)));
 
     /// <summary>
-    /// Each refusal covers one call of an attempt: the refused one or, if the model has worded it anew again, the one that comes in its place. Otherwise
-    /// such a model would have the person asked for ever.
+    /// Each refusal covers one call of an attempt: the refused call or, if the model has changed the arguments again, its replacement. Otherwise
+    /// the worker would ask the person again after every replay.
     /// </summary>
     private bool IsRefused(IReadOnlyList<EffectState> earlier, EffectIntent intent)
     {

@@ -95,7 +95,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>A call has ended without saying whether it was done, so it may have acted in the place of what has failed.</summary>
+    /// <summary>A call has ended without saying whether it was done, so it may have been the fallback for a failed call.</summary>
     public void MayHaveActed()
     {
         lock (gate)
