@@ -5,14 +5,14 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Host.Tests;
 
-/// <summary>docs/operating/settings.md, and monitor.md beside it, tell of everything that a host can be told.</summary>
+/// <summary>docs/operating/settings.md, and notifications.md beside it, tell of everything that a host can be told.</summary>
 public sealed class The_page_about_settings
 {
     [Theory]
     [InlineData("Runs", typeof(RunsOptions))]
     [InlineData("Delivery of messages", typeof(OutboxOptions))]
     [InlineData("Who may send what", typeof(GuardOptions))]
-    [InlineData("When nobody looks", typeof(NoticeSettings), "monitor.md")]
+    [InlineData("Settings", typeof(NoticeSettings), "notifications.md")]
     public void Names_every_member(string heading, Type options, string page = "settings.md")
     {
         var part = Page(page).Split("\n## ").Single(one => one.StartsWith($"{heading}\n", StringComparison.Ordinal));
