@@ -44,7 +44,7 @@ public static class Fleet
                 var missing = agentTypes.Except(await client.GetAgentTypesAsync(stop)).ToList();
                 if (missing.Count > 0)
                 {
-                    throw new InvalidOperationException($"nobody has announced {string.Join(", ", missing)} yet.");
+                    throw new InvalidOperationException($"no worker has announced {string.Join(", ", missing)} yet.");
                 }
             },
             cancellationToken

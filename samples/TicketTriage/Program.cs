@@ -47,7 +47,7 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
     catch (IOException taken) when (options.Monitor)
     {
         throw new ServerRefusedException(
-            $"The monitor cannot be at {options.MonitorUrl}: {taken.Message} Choose another --monitor-url.",
+            $"The monitor cannot listen on {options.MonitorUrl}: {taken.Message} Choose another --monitor-url.",
             taken
         );
     }
@@ -68,7 +68,11 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
 static Task PrepareTablesAsync(SchemaMigrator tables, SampleOptions options, CancellationToken stop) =>
     options.HostsRuns && options.Migrate
         ? tables.MigrateAsync(cancellationToken: stop)
-        : Servers.WaitAsync("somebody to make the tables", cancellationToken => tables.EnsureCurrentAsync(cancellationToken), stop);
+        : Servers.WaitAsync(
+            "another process to create the tables",
+            cancellationToken => tables.EnsureCurrentAsync(cancellationToken),
+            stop
+        );
 
 static async Task<int> ServeAsync(IHost host, SampleOptions options, CancellationToken stop)
 {
@@ -117,7 +121,7 @@ static async Task<int> SubmitAsync(IHost host, SampleOptions options, IReadOnlyL
     }
     catch (OperationCanceledException) when (stop.IsCancellationRequested)
     {
-        Console.WriteLine($"Stopped with {watch.Ended} of {tickets.Count} runs ended. The same command goes on from here.");
+        Console.WriteLine($"Stopped with {watch.Ended} of {tickets.Count} runs ended. Run the same command again to resume.");
     }
 
     var usage = await ModelUsage.DescribeAsync(

@@ -91,7 +91,7 @@ internal sealed class BodyCheck
             else
             {
                 Fault(
-                    "is no member of this contract at the sender's minor version: look for a typing error or an old name",
+                    "is not a member of this contract at the sender's minor version: check for a typo or an old name",
                     ReasonCode.UnknownField
                 );
             }
@@ -189,7 +189,7 @@ internal sealed class BodyCheck
     {
         if (text.Contains('\0'))
         {
-            Fault("contains U+0000, which no database keeps in JSON");
+            Fault("contains U+0000, which the database cannot store in JSON");
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class BodyShape
                 JsonTypeInfoKind.Object => ShapeKind.Object,
                 JsonTypeInfoKind.Enumerable => ShapeKind.List,
                 JsonTypeInfoKind.Dictionary => ShapeKind.Map,
-                _ => throw new NotSupportedException($"{type} has no place in a contract."),
+                _ => throw new NotSupportedException($"{type} cannot be used in a contract."),
             }
         );
         shape.Element = shape.Kind == ShapeKind.Object ? null : Of(info.ElementType!);

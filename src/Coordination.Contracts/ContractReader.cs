@@ -116,7 +116,7 @@ public static class ContractReader
         }
         catch (JsonException exception)
         {
-            return Refused(contract, "body", "is not JSON as this contract takes it: " + exception.Message);
+            return Refused(contract, "body", "is not valid JSON for this contract: " + exception.Message);
         }
         catch (InvalidOperationException)
         {

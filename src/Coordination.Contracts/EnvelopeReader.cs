@@ -26,7 +26,7 @@ internal sealed class EnvelopeReader
         var traceParent = _header(EnvelopeHeaders.TraceParent) is { } parent && WireFormat.IsTraceParent(parent) ? parent : null;
         var traceState = _header(EnvelopeHeaders.TraceState);
         var runId = Id(EnvelopeHeaders.RunId);
-        var stepId = Text(EnvelopeHeaders.StepId, WireFormat.IsStepId, "1 to 64 of a-z 0-9 - _");
+        var stepId = Text(EnvelopeHeaders.StepId, WireFormat.IsStepId, "1 to 64 characters from a-z, 0-9, '-' and '_'");
         var attempt = Count(EnvelopeHeaders.Attempt, 1, int.MaxValue);
         if (stepId is not null && _header(EnvelopeHeaders.RunId) is null)
         {
@@ -35,7 +35,7 @@ internal sealed class EnvelopeReader
 
         if (attempt is not null && _header(EnvelopeHeaders.StepId) is null)
         {
-            Fault("headers." + EnvelopeHeaders.StepId, $"is missing: {EnvelopeHeaders.Attempt} counts the tries of a step.");
+            Fault("headers." + EnvelopeHeaders.StepId, $"is missing: {EnvelopeHeaders.Attempt} counts the attempts of a step.");
         }
 
         return new Envelope
@@ -49,7 +49,8 @@ internal sealed class EnvelopeReader
             Attempt = (int?)attempt,
             Sender = new Sender
             {
-                Type = Text(EnvelopeHeaders.SenderType, WireFormat.IsName, "1 to 64 of a-z 0-9 -", mandatory: true) ?? "",
+                Type =
+                    Text(EnvelopeHeaders.SenderType, WireFormat.IsName, "1 to 64 characters from a-z, 0-9 and '-'", mandatory: true) ?? "",
                 Instance = Visible(EnvelopeHeaders.SenderInstance, 200, mandatory: true) ?? "",
                 Build = Visible(EnvelopeHeaders.SenderBuild, 100, mandatory: true) ?? "",
             },
@@ -62,7 +63,9 @@ internal sealed class EnvelopeReader
                 traceParent is not null && traceState is not null && WireFormat.IsVisibleText(traceState, EnvelopeHeaders.TraceStateLength)
                     ? traceState
                     : null,
-            Tenant = Text(EnvelopeHeaders.Tenant, WireFormat.IsName, "1 to 64 of a-z 0-9 -") ?? Contracts.Envelope.DefaultTenant,
+            Tenant =
+                Text(EnvelopeHeaders.Tenant, WireFormat.IsName, "1 to 64 characters from a-z, 0-9 and '-'")
+                ?? Contracts.Envelope.DefaultTenant,
         };
     }
 

@@ -62,7 +62,7 @@ internal sealed class Findings(bool closedLists)
     {
         if (!WireFormat.IsName(value))
         {
-            Fault(path, "must be 1 to 64 of a-z 0-9 -");
+            Fault(path, "must be 1 to 64 characters from a-z, 0-9 and '-'");
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class Findings(bool closedLists)
     {
         if (!WireFormat.IsStepId(value))
         {
-            Fault(path, "must be 1 to 64 of a-z 0-9 - _");
+            Fault(path, "must be 1 to 64 characters from a-z, 0-9, '-' and '_'");
         }
     }
 
@@ -199,7 +199,7 @@ internal sealed class Findings(bool closedLists)
             StepId($"{path}[{i}]", ids[i]);
             if (!seen.Add(ids[i]))
             {
-                Fault($"{path}[{i}]", "is in the list already");
+                Fault($"{path}[{i}]", "is already in the list");
             }
         }
     }
@@ -212,7 +212,7 @@ internal sealed class Findings(bool closedLists)
         {
             if (other.Contains(ids[i]))
             {
-                Fault($"{path}[{i}]", $"is in {otherPath} too");
+                Fault($"{path}[{i}]", $"is also in {otherPath}");
             }
         }
     }

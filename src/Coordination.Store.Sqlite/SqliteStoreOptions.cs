@@ -38,7 +38,7 @@ internal sealed class SqliteStoreOptionsValidation : IValidateOptions<SqliteStor
         else if (options.Path.Contains(":memory:", StringComparison.Ordinal))
         {
             problems.Add(
-                "SqliteStoreOptions.Path is :memory:, which would lose everything at the end and cannot be shared by connections. Give a file."
+                "SqliteStoreOptions.Path is :memory:, which would lose all data when the process exits and cannot be shared by connections. Give a file."
             );
         }
 

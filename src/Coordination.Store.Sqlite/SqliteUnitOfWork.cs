@@ -157,7 +157,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
         {
             throw new TimeoutException(
-                $"No turn to change row {id} within SqliteStoreOptions.LockTimeout ({store.Options.LockTimeout}). "
+                $"Row {id} could not be locked within SqliteStoreOptions.LockTimeout ({store.Options.LockTimeout}). "
                     + "A unit of work that has loaded it is held open for too long.",
                 late
             );

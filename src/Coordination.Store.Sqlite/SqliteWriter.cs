@@ -40,7 +40,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
             if (!await turn.WaitAsync(options.LockTimeout, cancellationToken).ConfigureAwait(false))
             {
                 throw new TimeoutException(
-                    $"No turn to write to {options.Path} within SqliteStoreOptions.LockTimeout ({options.LockTimeout}). "
+                    $"The write lock on {options.Path} could not be acquired within SqliteStoreOptions.LockTimeout ({options.LockTimeout}). "
                         + "A unit of work is held open for too long, or opens a second one before it has ended: SQLite has one writer."
                 );
             }

@@ -34,7 +34,7 @@ public sealed class A_broker_that_confirms_nothing
         await Eventually.Until(
             async () =>
                 (await desk.QueryAsync("SELECT coalesce(last_error, '') FROM coordination.outbox", row => row.GetString(0))).Any(error =>
-                    error.StartsWith("No confirm", StringComparison.Ordinal)
+                    error.StartsWith("The broker sent no confirmation", StringComparison.Ordinal)
                 ),
             Desk.Soon,
             "the first try to end",

@@ -194,7 +194,7 @@ public sealed class When_a_host_runs : IAsyncLifetime
         (await watching).ShouldBe(ExitCode.Failed);
 
         var late = await AskAsync($"stop run {id}");
-        (late.ExitCode, late.Error.Trim()).ShouldBe((ExitCode.Failed, $"Run {id} is over: cancelled."));
+        (late.ExitCode, late.Error.Trim()).ShouldBe((ExitCode.Failed, $"Run {id} has already ended: cancelled."));
         (await AskAsync("stops")).Out.ShouldContain("No stop is in force.");
 
         var again = await AskAsync($"runs again {id[..13]} --json --note", "it looks right");

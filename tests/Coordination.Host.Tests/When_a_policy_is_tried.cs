@@ -171,7 +171,7 @@ public sealed class When_a_policy_is_tried
     [Theory]
     [InlineData("""{ "rule": "kOfN", "k": 4 }""", "policy.k is 4 and must be 1 to 3")]
     [InlineData("""{ "rule": "kOfN" }""", "policy.k is 0 and must be 1 to 3")]
-    [InlineData("""{ "rule": "byzantine" }""", "electorate has 3 voters; the byzantine rule needs 4")]
+    [InlineData("""{ "rule": "byzantine" }""", "electorate has 3 voters; the byzantine rule needs at least 4")]
     [InlineData("""{ "diversity": 0 }""", "policy.diversity is 0")]
     [InlineData("""{ "confidenceFloor": -0.1 }""", "policy.confidenceFloor is -0.1")]
     [InlineData("""{ "dissentConfidence": 1e999 }""", "policy.dissentConfidence is")]
@@ -188,7 +188,7 @@ public sealed class When_a_policy_is_tried
 
     [Theory]
     [InlineData("options", """["refund"]""", "options has 1 entries")]
-    [InlineData("options", """["refund", "refund"]""", "options[1] 'refund' is in the list already")]
+    [InlineData("options", """["refund", "refund"]""", "options[1] 'refund' is already in the list")]
     [InlineData("options", """["refund", "ABSTAIN"]""", "options[1] is ABSTAIN")]
     [InlineData("electorate", "[]", "electorate has 0 voters")]
     [InlineData("electorate", """[{ "voter": "a" }, { "voter": " " }]""", "electorate[1].voter must not be blank")]

@@ -152,7 +152,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
 
         var changed = await AskAsync($"ballots verify {ballot}");
         changed.ExitCode.ShouldBe(ExitCode.Failed);
-        changed.Error.ShouldContain("the text or a line before it was changed");
+        changed.Error.ShouldContain("this line or an earlier one was changed");
         await parliament.TamperAsync(
             $"UPDATE coordination.ballot_record SET line = replace(line, 'First', 'Third') WHERE ballot_id = '{ballot}' AND kind = 'vote'"
         );

@@ -219,7 +219,7 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
 
         var changed = await AskAsync($"journal verify {run}");
         changed.ExitCode.ShouldBe(ExitCode.Failed);
-        changed.Error.ShouldContain($"The journal of run {run} is not whole: record 4 was changed, or one before it.");
+        changed.Error.ShouldContain($"The journal of run {run} is not whole: record 4 or an earlier record was changed.");
         await post.TamperAsync($"DELETE FROM coordination.effect_journal WHERE run_id = '{run}' AND seq = 2");
         (await AskAsync($"journal verify {run}")).Error.ShouldContain("record 2 is missing");
     }

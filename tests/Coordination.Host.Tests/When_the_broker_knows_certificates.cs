@@ -78,7 +78,7 @@ public sealed class When_the_broker_knows_certificates(CertifyingBroker broker) 
 
     [Theory]
     [InlineData("amqp://backbone@localhost/", "needs an address that begins with amqps://")]
-    [InlineData("amqps://backbone@localhost/", "It has to hold a certificate and its key (PEM)")]
+    [InlineData("amqps://backbone@localhost/", "It must contain a certificate and its key (PEM)")]
     public async Task A_file_without_one_and_an_open_connection_are_refused_at_once(string address, string said)
     {
         var settings = new Dictionary<string, string?>

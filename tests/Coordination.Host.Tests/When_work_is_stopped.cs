@@ -19,7 +19,7 @@ public sealed class When_work_is_stopped
         (stopped.ExitCode, stopped.Error).ShouldBe((ExitCode.Ok, ""));
         stopped.Out.ShouldContain("Stopped: agent:refund.");
         stopped.Out.ShouldContain("No call is under way.");
-        stopped.Out.ShouldContain("No agent of type 'refund' has announced itself. The stop holds for one that comes.");
+        stopped.Out.ShouldContain("No agent of type 'refund' has announced itself. The stop will apply if one appears later.");
         var stop = JsonSerializer.Deserialize<JsonElement>(shown.Out).EnumerateArray().Single();
         stop.GetProperty("covers").GetString().ShouldBe("agent:refund");
         stop.GetProperty("note").GetString().ShouldBe("the bank books twice");
@@ -62,12 +62,16 @@ public sealed class When_work_is_stopped
             "tenant default",
         ];
         var said = await Task.WhenAll(known.Select(SaidAsync));
-        said.ShouldAllBe(words => !words.Contains("The stop holds for one that comes."));
+        said.ShouldAllBe(words => !words.Contains("The stop will apply if one appears later."));
 
         (await SaidAsync("owner payment")).ShouldContain("No agent type belongs to 'payment' (did you mean 'payments'?).");
-        (await SaidAsync("tool mails")).ShouldContain("No agent has announced a tool 'mails' or called it lately (did you mean 'mail'?).");
-        (await SaidAsync("model gpt-6")).ShouldContain("No agent has asked a model or provider 'gpt-6' lately (did you mean 'gpt-5'?).");
-        (await SaidAsync("tenant acme")).ShouldContain("No run of tenant 'acme' has begun lately. The stop holds for one that comes.");
+        (await SaidAsync("tool mails")).ShouldContain(
+            "No agent has announced a tool 'mails' or called it recently (did you mean 'mail'?)."
+        );
+        (await SaidAsync("model gpt-6")).ShouldContain("No agent has called a model or provider 'gpt-6' recently (did you mean 'gpt-5'?).");
+        (await SaidAsync("tenant acme")).ShouldContain(
+            "No run of tenant 'acme' has started recently. The stop will apply if one appears later."
+        );
 
         async Task<string> SaidAsync(string what) => (await Typed.RunAsync(["stop", .. what.Split(' '), "--database", database])).Out;
     }

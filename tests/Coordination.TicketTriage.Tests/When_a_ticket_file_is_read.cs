@@ -59,20 +59,20 @@ public sealed class When_a_ticket_file_is_read
         file.BadLines[0].Fault.ShouldBe("the line is not JSON (near byte 2)");
         file.BadLines[1].Fault.ShouldBe("the line is not a JSON object");
         file.BadLines[2].Fault.ShouldBe("the line is longer than 65,536 bytes");
-        file.BadLines[3].Fault.ShouldBe("ticket T-1 is on line 1 already");
+        file.BadLines[3].Fault.ShouldBe("ticket T-1 is already on line 1");
     }
 
     [Theory]
     [InlineData("\"customer\":\"a@b.example\",", "", "\"customer\" is missing")]
-    [InlineData("\"id\":\"T-1\"", "\"id\":17", "\"id\" must be a text")]
+    [InlineData("\"id\":\"T-1\"", "\"id\":17", "\"id\" must be a string")]
     [InlineData("\"id\":\"T-1\"", "\"id\":\" \"", "\"id\" is empty")]
     [InlineData("2026-03-01T09:30:00Z", "yesterday", "\"receivedAt\" must be a date and time such as 2026-03-01T09:30:00Z")]
     [InlineData("\"amountCents\":100", "\"amountCents\":-1", "\"order.amountCents\" must be a whole number from 0 to 10,000,000,000")]
     [InlineData("\"amountCents\":100", "\"amountCents\":1.5", "\"order.amountCents\" must be a whole number from 0 to 10,000,000,000")]
     [InlineData("\"chargebacks\":0", "\"chargebacks\":null", "\"chargebacks\" must be a whole number from 0 to 2,147,483,647")]
     [InlineData("\"order\":{", "\"ordr\":{", "\"order\" is missing")]
-    [InlineData("\"subject\":\"s\"", "\"subject\":\"\\uD800\"", "a text is not valid Unicode")]
-    [InlineData("\"subject\":\"s\"", "\"subject\":\"\\u0000\"", "\"subject\" contains U+0000, which no database keeps")]
+    [InlineData("\"subject\":\"s\"", "\"subject\":\"\\uD800\"", "a string is not valid Unicode")]
+    [InlineData("\"subject\":\"s\"", "\"subject\":\"\\u0000\"", "\"subject\" contains U+0000, which the database cannot store")]
     public async Task A_fault_names_the_member_and_what_it_should_be(string replace, string with, string fault) =>
         (await ReadAsync(Good.Replace(replace, with))).BadLines.ShouldHaveSingleItem().Fault.ShouldBe(fault);
 
@@ -115,7 +115,7 @@ public sealed class When_a_ticket_file_is_read
         file.BadLines.ShouldBe([
             new(15, "item 2: the item is not a JSON object"),
             new(16, "item 3: \"order.amountCents\" must be a whole number from 0 to 10,000,000,000"),
-            new(29, "item 4: ticket T-1 is on line 2 already"),
+            new(29, "item 4: ticket T-1 is already on line 2"),
         ]);
     }
 

@@ -28,7 +28,7 @@ public static class JsonLines
         }
         catch (JsonException fault)
         {
-            throw new InvalidDataException($"{path} holds a line this program did not write; move the file away to start anew.", fault);
+            throw new InvalidDataException($"{path} holds a line this program did not write; move the file away to start over.", fault);
         }
     }
 }

@@ -27,7 +27,7 @@ public static class CommandLine
 
     private static readonly Option<string?> DataSet = new("--data-set")
     {
-        Description = "Becomes part of ticket and order ids: keeps files apart that use the same ones, and makes the same file new.",
+        Description = "Added to ticket and order ids. Use it to separate files that share ids, or to submit a file again.",
         HelpName = "NAME",
     };
 
@@ -47,7 +47,7 @@ public static class CommandLine
     private static readonly Option<Role> Part = new("--role")
     {
         Description =
-            "What this process does: all, submit, host (run sagas) or worker (agents). Others than all need --broker and --database.",
+            "What this process does: all, submit, host (run sagas) or worker (agents). Roles other than all need --broker and --database.",
         HelpName = "all|submit|host|worker",
     };
 
@@ -60,52 +60,52 @@ public static class CommandLine
 
     private static readonly Option<int?> Lease = new("--lease")
     {
-        Description = "After how many seconds others take over the work of a process that died: 1 to 3600. Default: 30.",
+        Description = "Seconds until other workers take over the work of a dead process: 1 to 3600. Default: 30.",
         HelpName = "SECONDS",
     };
 
     private static readonly Option<bool> NoMigrate = new("--no-migrate")
     {
-        Description = "Do not create or update the database's tables at start: somebody else does, with more rights.",
+        Description = "Do not create or update the database's tables at startup; a user with more privileges does that.",
     };
 
     private static readonly Option<string?> ChatEndpoint = new("--chat-endpoint")
     {
         Description =
-            $"OpenAI-compatible endpoint the reading agents ask. Default: ${ChatEndpointVariable}, else a built-in scripted model. Key: ${ChatKeyVariable}.",
+            $"OpenAI-compatible endpoint for the agents that read tickets. Default: ${ChatEndpointVariable}, else a built-in scripted model. Key: ${ChatKeyVariable}.",
         HelpName = "URI",
     };
 
     private static readonly Option<string?> ChatModel = new("--chat-model")
     {
-        Description = $"Model to ask. Default: ${ChatModelVariable}.",
+        Description = $"Name of the model to call. Default: ${ChatModelVariable}.",
         HelpName = "NAME",
     };
 
     private static readonly Option<bool> RefundBallot = new("--refund-ballot")
     {
-        Description = "Only the refunds to customers with charge-backs, each put to the vote of three agents.",
+        Description = "Process only refunds to customers with charge-backs. Three agents vote on each.",
     };
 
     private static readonly Option<bool> WithoutConsensus = new("--without-consensus")
     {
-        Description = "With --refund-ballot: a plain majority decides, and pays every one of them. See it fail first.",
+        Description = "With --refund-ballot: decide by simple majority, which wrongly pays every one of these refunds.",
     };
 
     private static readonly Option<bool> Monitor = new("--monitor")
     {
         Description =
-            "Serve the monitor for this machine, submit work that needs a person beside the tickets, and go on until Ctrl+C. On by default on a terminal.",
+            "Serve the monitor on this machine, also submit work that needs a person's decision, and keep running until Ctrl+C. On by default on a terminal.",
     };
 
     private static readonly Option<bool> NoMonitor = new("--no-monitor")
     {
-        Description = "No monitor, also on a terminal: end when the tickets are done.",
+        Description = "Do not serve the monitor, even on a terminal, and exit when the tickets are done.",
     };
 
     private static readonly Option<string> MonitorUrl = new("--monitor-url")
     {
-        Description = "Where the monitor is. Port 0: any that is free.",
+        Description = "Address of the monitor. Port 0 selects a free port.",
         HelpName = "URL",
         DefaultValueFactory = _ => MonitorPage.DefaultUrl,
     };
@@ -149,7 +149,7 @@ public static class CommandLine
         var (broker, database) = (line.GetValue(Broker) ?? Variable(BrokerVariable), line.GetValue(Database) ?? Variable(DatabaseVariable));
         if (broker is null != database is null)
         {
-            yield return $"--broker and --database go together: --{(broker is null ? "broker" : "database")} is missing (or ${BrokerVariable}, ${DatabaseVariable}).";
+            yield return $"--broker and --database must be used together: --{(broker is null ? "broker" : "database")} is missing (or ${BrokerVariable}, ${DatabaseVariable}).";
         }
 
         if (broker is not null && !(Uri.TryCreate(broker, UriKind.Absolute, out var uri) && uri.Scheme is "amqp" or "amqps"))
@@ -166,17 +166,17 @@ public static class CommandLine
         var agents = line.GetValue(Agent) ?? [];
         if (agents.Length > 0 && role != Role.Worker)
         {
-            yield return "--agent goes with --role worker.";
+            yield return "--agent requires --role worker.";
         }
 
         foreach (var unknown in agents.Except(Fleet.AgentTypes))
         {
-            yield return $"--agent {unknown} does not exist; there are {string.Join(", ", Fleet.AgentTypes)}.";
+            yield return $"--agent {unknown} does not exist; the agent types are {string.Join(", ", Fleet.AgentTypes)}.";
         }
 
         if ((line.GetValue(RefundBallot) || line.GetValue(WithoutConsensus)) && role != Role.All)
         {
-            yield return "--refund-ballot runs everything in one process: leave --role away.";
+            yield return "--refund-ballot runs everything in one process: omit --role.";
         }
 
         if (line.GetValue(Monitor) && line.GetValue(NoMonitor))
@@ -188,7 +188,7 @@ public static class CommandLine
             line.GetValue(Monitor) && (role is Role.Submit or Role.Worker || line.GetValue(RefundBallot) || line.GetValue(WithoutConsensus))
         )
         {
-            yield return "--monitor goes with all tickets in one process, or with --role host.";
+            yield return "--monitor requires either running all tickets in one process or --role host.";
         }
 
         if (

@@ -50,7 +50,7 @@ public static class ProgressView
         return new Rows(
             new Markup($"[bold]{watch.Ended}[/] of {total} runs ended, {watch.Submitted} submitted, {elapsed.TotalSeconds:0} s"),
             new BreakdownChart().Width(60).AddItems(states),
-            new Markup("[grey]Ctrl+C stops; the same command goes on from there.[/]")
+            new Markup("[grey]Press Ctrl+C to stop. Run the same command again to resume.[/]")
         );
     }
 

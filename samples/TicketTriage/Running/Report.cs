@@ -26,7 +26,7 @@ public static class Report
         var open = runs.Count(run => run is not { IsTerminal: true });
         if (open > 0)
         {
-            table.AddRow("not ended", "", $"{open}", "start again with the same options to go on");
+            table.AddRow("not ended", "", $"{open}", "start again with the same options to resume");
         }
 
         table.AddEmptyRow();
@@ -47,8 +47,8 @@ public static class Report
             .GroupBy(run => run.Run!.Reason)
             .Select(group =>
                 group.Key == ReasonCode.IdempotencyConflict
-                    ? $"{group.Count()} tickets were submitted before with other content, {group.First().Ticket.Id} for one: use --data-set or --data."
-                    : $"{group.Count()} tickets were rejected ({group.Key}), {group.First().Ticket.Id} for one: {group.First().Run!.Problems}"
+                    ? $"{group.Count()} tickets were submitted before with other content, for example {group.First().Ticket.Id}: use --data-set or --data."
+                    : $"{group.Count()} tickets were rejected ({group.Key}), for example {group.First().Ticket.Id}: {group.First().Run!.Problems}"
             );
 
     private const string Undone = "failed, undone";
@@ -63,7 +63,7 @@ public static class Report
         ("completed", "", "every step done"),
         ("partial", "", "all done but the reply: the mail address is not valid"),
         (Undone, "", "the card account is closed: the hold was released"),
-        ("failed", "", "a step failed and there was nothing to undo"),
+        ("failed", "", "a step failed and there was nothing to compensate"),
         ("expired", "", "did not end in time"),
         ("cancelled", "", "stopped by a person"),
         ("rejected", "", "not accepted; the reason is above"),

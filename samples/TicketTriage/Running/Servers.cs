@@ -67,7 +67,10 @@ public static class Servers
         // Class 28 is authorization; 3D000 is a database that does not exist.
         catch (PostgresException refused) when (refused.SqlState.StartsWith("28", StringComparison.Ordinal) || refused.SqlState == "3D000")
         {
-            throw new ServerRefusedException($"PostgreSQL refuses: {refused.MessageText.TrimEnd('.')}. Check --database.", refused);
+            throw new ServerRefusedException(
+                $"PostgreSQL refused the connection: {refused.MessageText.TrimEnd('.')}. Check --database.",
+                refused
+            );
         }
     }
 
@@ -79,7 +82,7 @@ public static class Servers
         }
         catch (Exception fault) when (RefusalIn(fault) is { } refused)
         {
-            throw new ServerRefusedException($"RabbitMQ refuses: {refused.Message.TrimEnd('.')}. Check --broker.", fault);
+            throw new ServerRefusedException($"RabbitMQ refused the connection: {refused.Message.TrimEnd('.')}. Check --broker.", fault);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<Bad
             }
             else if (!firstLineOf.TryAdd(ticket.Id, record.Line))
             {
-                Refuse(record, $"ticket {ticket.Id} is on line {firstLineOf[ticket.Id]} already");
+                Refuse(record, $"ticket {ticket.Id} is already on line {firstLineOf[ticket.Id]}");
             }
             else
             {

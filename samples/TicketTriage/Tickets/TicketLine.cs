@@ -47,7 +47,7 @@ public static partial class TicketLine
         }
         catch (InvalidOperationException)
         {
-            fault = "a text is not valid Unicode";
+            fault = "a string is not valid Unicode";
         }
 
         return false;
@@ -78,10 +78,10 @@ public static partial class TicketLine
     private static string Text(JsonElement json, string name, int maxLength, bool mayBeEmpty = false, string at = "")
     {
         var value = Member(json, name, at);
-        Require(value.ValueKind == JsonValueKind.String, $"\"{at}{name}\" must be a text");
+        Require(value.ValueKind == JsonValueKind.String, $"\"{at}{name}\" must be a string");
         var text = value.GetString()!;
         Require(mayBeEmpty || !string.IsNullOrWhiteSpace(text), $"\"{at}{name}\" is empty");
-        Require(!text.Contains('\0', StringComparison.Ordinal), $"\"{at}{name}\" contains U+0000, which no database keeps");
+        Require(!text.Contains('\0', StringComparison.Ordinal), $"\"{at}{name}\" contains U+0000, which the database cannot store");
         Require(text.Length <= maxLength, $"\"{at}{name}\" has {text.Length:N0} characters; at most {maxLength:N0} are allowed");
         // What mail programs leave of control characters tells nobody anything, and takes six bytes each.
         return string.Concat(text.Select(c => char.IsControl(c) && c is not ('\t' or '\n' or '\r') ? ' ' : c));

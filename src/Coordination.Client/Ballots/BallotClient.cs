@@ -166,7 +166,7 @@ public sealed class BallotClient
             if (left <= TimeSpan.Zero)
             {
                 throw new TimeoutException(
-                    $"Ballot {ballotId} is not decided after {timeout.TotalSeconds:0.#} s; it is {ballot?.Status ?? "not known yet: is the ballot service running?"}."
+                    $"Ballot {ballotId} is not decided after {timeout.TotalSeconds:0.#} s; it is {ballot?.Status ?? "not known yet: is a host running?"}."
                 );
             }
 

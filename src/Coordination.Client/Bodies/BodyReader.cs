@@ -51,7 +51,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
             var text =
                 await FindAsync(runId, body.Key, cancellationToken)
                 ?? throw new BodyFault(
-                    $"{name}: a part of {body.Key.Bytes:N0} bytes with the hash {body.Key.Hash} is not kept for this run."
+                    $"{name}: a part of {body.Key.Bytes:N0} bytes with the hash {body.Key.Hash} is not stored for this run."
                 );
             foreach (var reference in body)
             {
@@ -69,7 +69,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
         if (bytes > BodyLimits.MostTogether)
         {
             throw new BodyFault(
-                $"{name}: with what it takes from other steps it has {bytes:N0} bytes; {BodyLimits.MostTogether:N0} are allowed."
+                $"{name}: including the outputs of other steps, it has {bytes:N0} bytes; {BodyLimits.MostTogether:N0} are allowed."
             );
         }
     }
@@ -92,7 +92,9 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
             .SelectMany(member => In(member.Value, name));
         return !value.TryGetProperty(BodyReference.Member, out _) ? within
             : BodyReference.Of(value) is { } reference ? within.Prepend(reference)
-            : throw new BodyFault($"{name}: the member '{BodyReference.Member}' is reserved, and what is given there is no reference.");
+            : throw new BodyFault(
+                $"{name}: the member '{BodyReference.Member}' is reserved for references, and its value is not a valid reference."
+            );
     }
 
     private static byte[] PartOf(byte[] text, string at, string name)

@@ -130,7 +130,7 @@ public sealed class EffectClient
                 !states.TryGetValue(effect.Key, out var state) || state.Calls != effect.Calls || Words.Of(state.Status) != effect.Status
             )
             .Select(effect =>
-                $"effect {effect.Tool} ({effect.Key}) is {effect.Status} after {effect.Calls} calls, its records say otherwise: some are missing at the end"
+                $"effect {effect.Tool} ({effect.Key}) is {effect.Status} after {effect.Calls} calls, but its journal records disagree: the last records are missing"
             )
             .FirstOrDefault();
     }

@@ -91,7 +91,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         var records = await journal.OfStepAsync(effect.RunId, effect.StepId, effect.Compensating, cancellationToken);
         if (!EffectHistory.Of(records).TryGetValue(effect.Key, out var state))
         {
-            throw new InvalidOperationException($"Effect {effect.Key} of run {effect.RunId} has no journal any more.");
+            throw new InvalidOperationException($"Effect {effect.Key} of run {effect.RunId} no longer has a journal.");
         }
 
         // What is settled stays so: "did not happen" would free a business effect that was made.

@@ -68,7 +68,7 @@ internal static class JournalChain
             var hash = Next(before, record.Seq, Digest(record));
             if (!CryptographicOperations.FixedTimeEquals(hash, record.Hash))
             {
-                return $"record {record.Seq} was changed, or one before it";
+                return $"record {record.Seq} or an earlier record was changed";
             }
 
             (before, expected) = (hash, expected + 1);

@@ -28,7 +28,7 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
         if (depth > MaxDepth || budget <= 0 || problems.Count >= MaxProblems)
             return;
         if (schema.ValueKind == JsonValueKind.False)
-            problems.Add(new(path, "Nothing may be here."));
+            problems.Add(new(path, "No value is allowed here."));
         schema = Resolved(root, schema);
         if (schema.ValueKind != JsonValueKind.Object)
             return;
@@ -123,7 +123,7 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
         {
             "object" => "an object",
             "array" => "a list",
-            "string" => "a text",
+            "string" => "a string",
             "integer" => "a whole number",
             "number" => "a number",
             "boolean" => "true or false",
@@ -132,6 +132,6 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
 
     private static string Known(JsonElement members) =>
         members.ValueKind == JsonValueKind.Object
-            ? $": there is {string.Join(", ", members.EnumerateObject().Take(20).Select(member => member.Name))}"
+            ? $"; the known members are {string.Join(", ", members.EnumerateObject().Take(20).Select(member => member.Name))}"
             : "";
 }

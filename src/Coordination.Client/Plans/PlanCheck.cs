@@ -67,9 +67,9 @@ public static class PlanCheck
         {
             var path = $"plan.steps[{i}]";
             if (!IsStepId(steps[i].Id))
-                found.Add($"{path}.id", $"'{steps[i].Id}' must be 1 to 64 of a-z, 0-9, '-' and '_'");
+                found.Add($"{path}.id", $"'{steps[i].Id}' must be 1 to 64 characters from a-z, 0-9, '-' and '_'");
             if (!firstPlace.TryAdd(steps[i].Id, i))
-                found.Add($"{path}.id", $"'{steps[i].Id}' is the id of plan.steps[{firstPlace[steps[i].Id]}] already");
+                found.Add($"{path}.id", $"'{steps[i].Id}' is already the id of plan.steps[{firstPlace[steps[i].Id]}]");
             CheckDependencies(steps[i], path, graph, found);
             CheckInput(steps[i], path, graph, limits, found);
             CheckSeveral(steps[i], path, graph, knownAgentTypes, found);
@@ -150,9 +150,9 @@ public static class PlanCheck
             if (JsonPointer.Fault(pointer) is { } fault)
                 found.Add(place, fault);
             if (name == BodyReference.Member)
-                found.Add(place, "the name is reserved for values that are stored beside the message: take another one");
+                found.Add(place, "the name is reserved for values that are stored outside the message: use another name");
             if (step.Input is { ValueKind: JsonValueKind.Object } input && input.TryGetProperty(name, out _))
-                found.Add(place, $"'{name}' is a member of input, too: keep one of them");
+                found.Add(place, $"'{name}' is also a member of input: keep one of them");
         }
     }
 
@@ -161,7 +161,7 @@ public static class PlanCheck
         if (!SeveralAgents.AreAsked(step))
         {
             if (step.Agreement is not null)
-                found.Add($"{path}.agreement", "is for steps asked of several agents: set agents or electorate, or take it away");
+                found.Add($"{path}.agreement", "applies only to steps with several agents: set agents or electorate, or remove it");
             return;
         }
         if (step is { Agents: not null, Electorate: not null })
@@ -169,9 +169,9 @@ public static class PlanCheck
         if (step.Agreement is null)
             found.Add($"{path}.agreement", "is missing: name the ballot policy that decides when the answers differ");
         else if (step.Agreement is { Compare: "fields", Fields: not { Count: > 0 } })
-            found.Add($"{path}.agreement.fields", "is missing: name what has to be equal");
+            found.Add($"{path}.agreement.fields", "is missing: list the fields that must be equal");
         if (step.Decision is not null)
-            found.Add($"{path}.decision", "belongs to a step of its own: one that does what the agents have agreed on");
+            found.Add($"{path}.decision", "must be on a separate step, which acts on the result that the agents agreed on");
         for (var i = 0; i < (step.Electorate?.Count ?? 0); i++)
         {
             if (!known.Contains(step.Electorate![i]))
@@ -182,12 +182,12 @@ public static class PlanCheck
                 );
         }
         if (step.Electorate is { } named && !named.Contains(step.AgentType, StringComparer.Ordinal))
-            found.Add($"{path}.agentType", $"'{step.AgentType}' must be one of electorate");
+            found.Add($"{path}.agentType", $"'{step.AgentType}' must be listed in electorate");
         for (var i = 1; i <= SeveralAgents.AgentTypes(step).Count; i++)
         {
             var id = SeveralAgents.IdOf(step, i);
             if (graph.Knows(id))
-                found.Add($"{path}.id", $"the plan has a step '{id}', which is what agent {i} of this step is called");
+                found.Add($"{path}.id", $"the plan has a step '{id}', which conflicts with the id generated for agent {i} of this step");
             if (id.Length > 64)
                 found.Add($"{path}.id", "must have at most 61 characters: a number is added for each agent");
         }
@@ -216,7 +216,7 @@ public static class PlanCheck
     {
         if (agentType is null || !known.Contains(agentType))
         {
-            var list = known.Count == 0 ? "none has announced itself yet" : $"known are {Listed(known)}";
+            var list = known.Count == 0 ? "none has announced itself yet" : $"known types: {Listed(known)}";
             found.Add(
                 ReasonCode.AdmissionDenied,
                 $"{path}.agentType",
@@ -246,9 +246,9 @@ public static class PlanCheck
             if (plan.Steps[i].Pivot is not true)
                 continue;
             if (pivot is not null)
-                found.Add($"plan.steps[{i}].pivot", $"'{pivot}' is the pivot already: a plan has at most one point of no return");
+                found.Add($"plan.steps[{i}].pivot", $"'{pivot}' is already the pivot: a plan has at most one point of no return");
             if (plan.Steps[i].Optional is true)
-                found.Add($"plan.steps[{i}].pivot", "the pivot cannot be optional: the run turns on it");
+                found.Add($"plan.steps[{i}].pivot", "the pivot cannot be optional: it decides whether a failed run is compensated");
             pivot ??= plan.Steps[i].Id;
         }
         if (pivot is null)
@@ -257,7 +257,7 @@ public static class PlanCheck
         {
             var step = plan.Steps[i];
             if (step.Compensation is not null && (step.Id == pivot || graph.Before(step.Id).Contains(pivot)))
-                found.Add($"plan.steps[{i}].compensation", $"never used: once the pivot '{pivot}' is done nothing is undone any more");
+                found.Add($"plan.steps[{i}].compensation", $"never used: nothing is compensated after the pivot '{pivot}' has completed");
         }
     }
 

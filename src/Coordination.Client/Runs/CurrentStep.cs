@@ -22,7 +22,10 @@ internal static class CurrentStep
         var tenant = named ?? Value?.Cause.Tenant ?? Envelope.DefaultTenant;
         return tenant.Length is >= 1 and <= 64 && tenant.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
             ? tenant
-            : throw new ArgumentException($"'{tenant}' is no tenant: 1 to 64 of a-z 0-9 -.", nameof(named));
+            : throw new ArgumentException(
+                $"'{tenant}' is not a valid tenant name. Use 1 to 64 characters from a-z, 0-9 and '-'.",
+                nameof(named)
+            );
     }
 }
 

@@ -18,7 +18,7 @@ internal static class DatabaseSetup
                 "the database lacks tables that this program needs: run `coordination migrate` with a user that may create them",
             "28P01" or "28000" => "the database refuses the user or the password of the connection string",
             "3D000" => "the connection string names a database that does not exist",
-            NotAllowed => "the database's user may not read or write the tables: see the rights in the settings of the host",
+            NotAllowed => "the database's user may not read or write the tables: see the required privileges in the host's settings",
             _ => null,
         };
 }

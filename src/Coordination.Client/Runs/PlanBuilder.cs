@@ -118,7 +118,7 @@ public sealed class PlanBuilder
     {
         if (steps.Count == 0)
         {
-            throw new InvalidOperationException("UndoneBy is about the step before it: call Step first.");
+            throw new InvalidOperationException("UndoneBy applies to the preceding step: call Step first.");
         }
 
         steps[^1] = steps[^1] with

@@ -83,7 +83,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
             {
                 // The run would take any such answer for the end of its doubt.
                 throw new ArgumentException(
-                    $"The question is about no effect of run {runId}. Step {stepId} waits for an answer to '{open.QuestionId}'.",
+                    $"The question does not refer to an effect of run {runId}. Step {stepId} waits for an answer to '{open.QuestionId}'.",
                     nameof(questionId)
                 );
             }
@@ -122,7 +122,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
     {
         var said =
             EffectAnswer.Read(JsonOf(answer))
-            ?? throw new ArgumentException("Say happened, did-not-happen or compensate as verdict.", nameof(answer));
+            ?? throw new ArgumentException("The verdict must be happened, did-not-happen or compensate.", nameof(answer));
         await left.SettleAsync(work, effect, said, answeredBy, cancellationToken);
         Answer(work, effect.RunId, tenant, effect.StepId, effect.QuestionId, answer, answeredBy);
         if (said.Verdict == EffectVerdict.Compensate)

@@ -239,6 +239,6 @@ internal sealed record ParkedSubmission(long Id, string Reason, string Detail, G
     /// <summary>What whoever waits for the run is told.</summary>
     public TimeoutException Told() =>
         new(
-            $"Run {RunId} does not begin: its submission is dead letter {Id}, {Reason}: {Detail} After mending the cause: `coordination dead-letters retry {Id}`."
+            $"Run {RunId} cannot start: its submission is dead letter {Id}, {Reason}: {Detail} Fix the cause, then run `coordination dead-letters retry {Id}`."
         );
 }

@@ -63,7 +63,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
             if (time.GetElapsedTime(started) >= timeout)
             {
                 throw new TimeoutException(
-                    $"Run {runId} is not over after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (away is null ? "not known yet: is the run service running?" : "not known: the database does not answer")}.",
+                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (away is null ? "not known yet: is a host running?" : "not known: the database is not responding")}.",
                     away
                 );
             }

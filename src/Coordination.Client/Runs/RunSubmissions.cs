@@ -168,7 +168,7 @@ internal sealed class RunSubmissions(
         var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken, within);
         if (hash is not null && hash != PlanHash.Of(run.Plan))
         {
-            throw new InvalidOperationException($"Run {runId} was submitted before with another plan; take a new id for new work.");
+            throw new InvalidOperationException($"Run {runId} was submitted before with another plan; use a new id for new work.");
         }
 
         if (refusedAt is { } at)

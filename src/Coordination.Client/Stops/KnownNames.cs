@@ -33,14 +33,14 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
             {
                 "agent" => (await AgentTypesAsync(cancellationToken), $"No agent of type '{name}' has announced itself"),
                 "owner" => (await OwnersAsync(cancellationToken), $"No agent type belongs to '{name}'"),
-                "tool" => (await ToolsAsync(cancellationToken), $"No agent has announced a tool '{name}' or called it lately"),
-                "model" => (await ModelsAsync(cancellationToken), $"No agent has asked a model or provider '{name}' lately"),
-                "tenant" => (await TenantsAsync(cancellationToken), $"No run of tenant '{name}' has begun lately"),
+                "tool" => (await ToolsAsync(cancellationToken), $"No agent has announced a tool '{name}' or called it recently"),
+                "model" => (await ModelsAsync(cancellationToken), $"No agent has called a model or provider '{name}' recently"),
+                "tenant" => (await TenantsAsync(cancellationToken), $"No run of tenant '{name}' has started recently"),
                 _ => ([name], ""),
             };
             return known.Contains(name, StringComparer.Ordinal)
                 ? null
-                : $"{nobody}{Nearest.Hint(name, known)}. The stop holds for one that comes.";
+                : $"{nobody}{Nearest.Hint(name, known)}. The stop will apply if one appears later.";
         }
         catch (DbException)
         {

@@ -53,17 +53,17 @@ public sealed class StopClient
         ArgumentNullException.ThrowIfNull(target);
         if (string.IsNullOrWhiteSpace(by) || by.Length > 200)
         {
-            throw new ArgumentException("Who stops the work is 1 to 200 characters.", nameof(by));
+            throw new ArgumentException("The name of the person who sets the stop must be 1 to 200 characters.", nameof(by));
         }
 
         if (note is { Length: > 500 })
         {
-            throw new ArgumentException("A note has up to 500 characters.", nameof(note));
+            throw new ArgumentException("A note must have at most 500 characters.", nameof(note));
         }
 
         if (length is { } asked && (asked < TimeSpan.FromSeconds(1) || asked > Longest))
         {
-            throw new ArgumentOutOfRangeException(nameof(length), length, "A stop lasts a second to 366 days.");
+            throw new ArgumentOutOfRangeException(nameof(length), length, "A stop must last from 1 second to 366 days.");
         }
 
         var (place, run) = target.Place is { } named ? (named, (Guid?)null) : await PlaceAsync(id, target, cancellationToken);
@@ -111,7 +111,7 @@ public sealed class StopClient
     {
         if (string.IsNullOrWhiteSpace(by) || by.Length > 200)
         {
-            throw new ArgumentException("Who ends the stop is 1 to 200 characters.", nameof(by));
+            throw new ArgumentException("The name of the person who ends the stop must be 1 to 200 characters.", nameof(by));
         }
 
         return store.EndAsync(stopId, by, cancellationToken);
@@ -127,10 +127,10 @@ public sealed class StopClient
 
 /// <summary>The run that is to be stopped is over, with all of its tree where that was asked for; or there is none.</summary>
 internal sealed class NothingToStopException(Guid run, string? status)
-    : ArgumentException(status is null ? $"There is no run {run}." : $"Run {run} is over: {status}.", "target")
+    : ArgumentException(status is null ? $"There is no run {run}." : $"Run {run} has already ended: {status}.", "target")
 {
     public bool IsOver => status is not null;
 }
 
 /// <summary>The id of a new stop is that of another one.</summary>
-internal sealed class StopIdTakenException(Guid id) : Exception($"Stop {id} is another one: take a new id for a new stop.");
+internal sealed class StopIdTakenException(Guid id) : Exception($"A different stop already has the id {id}. Use a new id for a new stop.");

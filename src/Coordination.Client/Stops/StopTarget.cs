@@ -48,6 +48,6 @@ public sealed class StopTarget
 
     private static string Name(string name, string parameter) =>
         string.IsNullOrWhiteSpace(name) || name.Length > MostName || name.Any(char.IsControl)
-            ? throw new ArgumentException($"A name is 1 to {MostName} characters.", parameter)
+            ? throw new ArgumentException($"A name must be 1 to {MostName} characters.", parameter)
             : name;
 }

@@ -18,7 +18,7 @@ internal static class BallotRules
                     "safeOption",
                     meant is null
                         ? "must be one of the options"
-                        : "must be an option without arguments: it is taken without a decision, so it may do nothing"
+                        : "must be an option without arguments: it applies when no decision is reached, so it must not allow an effect"
                 );
             }
         }
@@ -51,7 +51,7 @@ internal static class BallotRules
 
         if (message.RunId is null != message.StepId is null)
         {
-            findings.Fault(message.RunId is null ? "runId" : "stepId", "is missing: run and step belong together");
+            findings.Fault(message.RunId is null ? "runId" : "stepId", "is missing: runId and stepId must be given together");
         }
     }
 
@@ -201,11 +201,11 @@ internal static class BallotRules
             findings.Text($"options[{i}].name", options[i].Name, Bounds.OptionLength);
             if (options[i].Name is "ABSTAIN" or "RECUSED")
             {
-                findings.Fault($"options[{i}].name", "means no option at all");
+                findings.Fault($"options[{i}].name", "is a name that is reserved for 'no option'");
             }
             else if (!seen.Add(options[i].Name))
             {
-                findings.Fault($"options[{i}].name", "is in the list already");
+                findings.Fault($"options[{i}].name", "is already in the list");
             }
 
             if (options[i].Arguments is { } arguments)

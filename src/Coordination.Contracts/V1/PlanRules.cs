@@ -131,7 +131,7 @@ internal static class PlanRules
         var seen = new HashSet<string>(StringComparer.Ordinal) { decision.Allow };
         if (decision.Allow is "ABSTAIN" or "RECUSED")
         {
-            findings.Fault(path + ".allow", "means no option at all");
+            findings.Fault(path + ".allow", "is a name that is reserved for 'no option'");
         }
 
         for (var i = 0; i < decision.Others.Count && i < Bounds.Flags; i++)
@@ -139,17 +139,17 @@ internal static class PlanRules
             findings.Text($"{path}.others[{i}]", decision.Others[i], Bounds.OptionLength);
             if (decision.Others[i] is "ABSTAIN" or "RECUSED")
             {
-                findings.Fault($"{path}.others[{i}]", "means no option at all");
+                findings.Fault($"{path}.others[{i}]", "is a name that is reserved for 'no option'");
             }
             else if (!seen.Add(decision.Others[i]))
             {
-                findings.Fault($"{path}.others[{i}]", "is an option already");
+                findings.Fault($"{path}.others[{i}]", "is already an option");
             }
         }
 
         if (decision.SafeOption is { } safe && (!seen.Contains(safe) || string.Equals(safe, decision.Allow, StringComparison.Ordinal)))
         {
-            findings.Fault(path + ".safeOption", "must be one of others: what allows the step is never taken without a decision");
+            findings.Fault(path + ".safeOption", "must be listed in others: the option that allows the step always needs a decision");
         }
 
         BallotRules.Particulars(path + ".", decision.Tier, null, decision.Flags, decision.Evidence, findings);

@@ -91,7 +91,7 @@ internal sealed class LocalHandOver(
                 _ = delivery.BestEffort(() =>
                     store.PostponeAsync(
                         [message.Row.Id],
-                        "The endpoint could not handle it now.",
+                        "The endpoint was temporarily unable to handle the message.",
                         options.Value.RetryDelay,
                         counts: false,
                         CancellationToken.None

@@ -176,7 +176,13 @@ internal sealed partial class OutboxDelivery
             // This process ends; the destination is not to blame.
             LetGo(row.Id);
             await BestEffort(() =>
-                    store.PostponeAsync([row.Id], "Its process ended.", options.RetryDelay, counts: false, CancellationToken.None)
+                    store.PostponeAsync(
+                        [row.Id],
+                        "The sending process shut down.",
+                        options.RetryDelay,
+                        counts: false,
+                        CancellationToken.None
+                    )
                 )
                 .ConfigureAwait(false);
             return false;
@@ -271,7 +277,7 @@ internal sealed partial class OutboxDelivery
     /// </summary>
     private async Task Unconfirmed(OutboxRow row, Exception e)
     {
-        var reason = $"No confirm for {row.Message.Destination} ({e.GetType().Name}).";
+        var reason = $"The broker sent no confirmation for {row.Message.Destination} ({e.GetType().Name}).";
         metrics.Failed();
         if (breakers.Failed(row.Message.Destination))
         {
@@ -414,18 +420,18 @@ internal sealed partial class OutboxDelivery
     [LoggerMessage(
         3006,
         LogLevel.Warning,
-        "{Destination} does not take messages ({Reason}); they wait in the outbox and one is tried from time to time"
+        "{Destination} is not accepting messages ({Reason}); they wait in the outbox, and one is retried periodically"
     )]
     private partial void LogBreakerOpen(string destination, string reason);
 
     [LoggerMessage(
         3007,
         LogLevel.Warning,
-        "{Destination} does not exist: no host has used this broker yet. Messages for it wait; start one with `coordination host`"
+        "{Destination} does not exist: no host has used this broker yet. Its messages wait in the outbox; start a host with `coordination host`"
     )]
     private partial void LogNoHostYet(string destination);
 
-    [LoggerMessage(3003, LogLevel.Error, "Message {Id} ({Type}) for {Destination} is parked: {Reason}")]
+    [LoggerMessage(3003, LogLevel.Error, "Message {Id} ({Type}) for {Destination} was moved to the dead letters: {Reason}")]
     private partial void LogParked(long id, string type, string destination, string reason);
 
     [LoggerMessage(3004, LogLevel.Warning, "The broker cannot be reached; messages wait in the outbox ({Error})")]

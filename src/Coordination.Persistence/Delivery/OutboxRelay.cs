@@ -213,6 +213,6 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
         }
     }
 
-    [LoggerMessage(3001, LogLevel.Information, "{Count} messages the last process left undelivered are on their way again")]
+    [LoggerMessage(3001, LogLevel.Information, "{Count} messages that the previous process left undelivered are being sent again")]
     private partial void LogRecovered(int count);
 }

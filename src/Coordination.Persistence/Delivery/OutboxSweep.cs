@@ -165,7 +165,13 @@ internal sealed class OutboxSweep(
         {
             await delivery
                 .BestEffort(() =>
-                    store.PostponeAsync(ids, "It did not fit at its commit.", TimeSpan.Zero, counts: false, cancellationToken)
+                    store.PostponeAsync(
+                        ids,
+                        "The message could not be sent at commit time.",
+                        TimeSpan.Zero,
+                        counts: false,
+                        cancellationToken
+                    )
                 )
                 .ConfigureAwait(false);
         }
@@ -236,7 +242,8 @@ internal sealed class OutboxSweep(
             if (clock.GetElapsedTime(since) > options.Lease / 2)
             {
                 // What follows would outlive its claim, and what was sent waits for its removal.
-                await GoBackAsync(chain.Skip(i), "The broker took long for those before it.", TimeSpan.Zero).ConfigureAwait(false);
+                await GoBackAsync(chain.Skip(i), "The broker was slow to confirm earlier messages of its group.", TimeSpan.Zero)
+                    .ConfigureAwait(false);
                 return;
             }
 

@@ -13,18 +13,21 @@ public static class EndpointPipeline
     [
         new(
             "Guard",
-            "sender, addresses, size, contract, version, JSON, rules, envelope, deadline, hops, deliveries; parks what fails, never runs the handler"
+            "sender, addresses, size, contract, version, JSON, rules, envelope, deadline, hops, deliveries; a message that fails a check is dead-lettered before the handler runs"
         ),
-        new("ParkSkipped", "a known message at the wrong endpoint is parked"),
-        new("ParkFaulted", "a handler that failed for good: the message is parked under a code and an incident id"),
-        new("WaitForDatabase", "while the database is away the message waits and is tried again, up to 20 minutes"),
-        new("RetryConflict", "two messages met on the same rows: tried again at once, up to 8 times"),
+        new("ParkSkipped", "a known message at the wrong endpoint is dead-lettered"),
+        new("ParkFaulted", "if the handler fails permanently, the message is dead-lettered with a reason code and an incident id"),
+        new("WaitForDatabase", "while the database is unavailable, the message waits and is retried for up to 20 minutes"),
+        new("RetryConflict", "a message that conflicts with another on the same rows is retried immediately, up to 8 times"),
         new("OutboxScheduler", "timers of the handler become outbox rows with a due time"),
-        new("UnitOfWork", "handler; its state, outgoing messages and timers are collected; what came before asks the inbox first"),
+        new(
+            "UnitOfWork",
+            "collects the handler's state, outgoing messages and timers; a redelivered message is first checked against the inbox"
+        ),
         new("Handler", "saga or consumer"),
         new(
             "Commit",
-            "inbox row and all that was collected in one round trip, together with what commits at the moment; a duplicate has no effect; then the messages leave"
+            "writes the inbox row and the collected changes in one round trip, batched with concurrent commits; a duplicate has no effect; then the messages are sent"
         ),
     ];
 

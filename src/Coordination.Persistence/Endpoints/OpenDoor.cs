@@ -20,8 +20,8 @@ internal sealed partial class OpenDoor(
     public static string? Of(int teams, bool onlyTeams) =>
         onlyTeams ? null
         : teams == 0
-            ? "All agents share what the host's users may do: each can answer for another, or for a person. Give every team its own user with `coordination teams add`."
-        : "Users that are no team's may still send everything. When every agent has its team, set Coordination:Guard:OnlyTeams to true.";
+            ? "All agents share the host's permissions, so any agent can impersonate another agent or a person. Give every team its own user with `coordination teams add`."
+        : "Users that belong to no team can still send any message. Once every agent belongs to a team, set Coordination:Guard:OnlyTeams to true.";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -24,7 +24,7 @@ internal sealed class OutboxHealth(IOutboxStore store, OutboxDelivery delivery) 
             if (figures.IsReadOnly)
             {
                 return HealthCheckResult.Unhealthy(
-                    "The database is read-only: nothing is accepted until it takes changes again.",
+                    "The database is read-only: nothing is accepted until it is writable again.",
                     data: data
                 );
             }
@@ -32,7 +32,7 @@ internal sealed class OutboxHealth(IOutboxStore store, OutboxDelivery delivery) 
             if (figures.OldestDue > Late)
             {
                 return HealthCheckResult.Unhealthy(
-                    $"The oldest due message waits for {figures.OldestDue.TotalSeconds:F0} s: is the broker up?",
+                    $"The oldest due message has been waiting for {figures.OldestDue.TotalSeconds:F0} s: is the broker up?",
                     data: data
                 );
             }
@@ -40,7 +40,7 @@ internal sealed class OutboxHealth(IOutboxStore store, OutboxDelivery delivery) 
             if (delivery.Refusing is { Count: > 0 } refusing)
             {
                 return HealthCheckResult.Degraded(
-                    $"Messages wait for destinations that take none: {string.Join(", ", refusing)}. The last error of each is in the outbox.",
+                    $"Messages are waiting for destinations that refuse them: {string.Join(", ", refusing)}. The last error of each is in the outbox.",
                     data: data
                 );
             }
@@ -50,14 +50,14 @@ internal sealed class OutboxHealth(IOutboxStore store, OutboxDelivery delivery) 
                     $"{figures.Dead} dead letters wait for a decision: see `coordination dead-letters list`.",
                     data: data
                 )
-                : HealthCheckResult.Healthy("Messages leave on time.", data);
+                : HealthCheckResult.Healthy("Messages are being sent on time.", data);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             return HealthCheckResult.Unhealthy(
                 (e as DbException ?? e.InnerException as DbException)?.SqlState is "28P01" or "28000"
                     ? "The database refuses the user or the password."
-                    : "The database does not answer.",
+                    : "The database is not responding.",
                 e
             );
         }

@@ -10,9 +10,9 @@ internal sealed class ReceivingHealth(RabbitReceiving receiving) : IHealthCheck
         var deaf = receiving.Deaf;
         return Task.FromResult(
             deaf.Count == 0
-                ? HealthCheckResult.Healthy("Every endpoint receives.")
+                ? HealthCheckResult.Healthy("All endpoints are receiving messages.")
                 : HealthCheckResult.Unhealthy(
-                    string.Join(' ', deaf.Select(pair => $"Endpoint {pair.Key} receives nothing: {pair.Value}")),
+                    string.Join(' ', deaf.Select(pair => $"Endpoint {pair.Key} is not receiving messages: {pair.Value}")),
                     data: deaf.ToDictionary(pair => pair.Key, object (pair) => pair.Value, StringComparer.Ordinal)
                 )
         );

@@ -156,7 +156,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
     {
         if (left.Count == 1)
         {
-            left[0].Fail(new UndeliverableException($"The broker closes the channel for it: {reason}"));
+            left[0].Fail(new UndeliverableException($"The broker closed the channel because of this message: {reason}"));
         }
 
         foreach (var publishing in left)

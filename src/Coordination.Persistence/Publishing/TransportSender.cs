@@ -97,7 +97,7 @@ internal sealed class TransportSender(
                 {
                     if (message.Mandatory)
                     {
-                        throw new UndeliverableException($"{e.Message} Is {message.Destination} the name of an endpoint that runs?", e);
+                        throw new UndeliverableException($"{e.Message} Is {message.Destination} the name of a running endpoint?", e);
                     }
 
                     // An event nobody has ever subscribed to.

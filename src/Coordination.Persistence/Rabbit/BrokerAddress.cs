@@ -42,7 +42,7 @@ public sealed record BrokerAddress(
         var at = rest.LastIndexOf('@');
         if (rest.IndexOf('?', at + 1) is >= 0 and var query)
         {
-            throw Malformed($"'{rest[query..]}' is not read: heartbeat, time-outs and certificates have settings of their own");
+            throw Malformed($"'{rest[query..]}' is not supported: heartbeat, timeouts and certificates have separate settings");
         }
 
         var (user, password) = at < 0 ? ("guest", "guest") : Credentials(rest[..at]);
@@ -60,7 +60,7 @@ public sealed record BrokerAddress(
         var colon = withPorts[0].LastIndexOf(':');
         if (!ushort.TryParse(withPorts[0][(colon + 1)..], out var port))
         {
-            throw Malformed($"'{withPorts[0][(colon + 1)..]}' is no port");
+            throw Malformed($"'{withPorts[0][(colon + 1)..]}' is not a valid port");
         }
 
         return new BrokerAddress(withPorts[0][..colon], port, virtualHost, user, password, tls, withPorts);

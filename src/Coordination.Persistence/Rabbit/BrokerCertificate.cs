@@ -23,7 +23,7 @@ internal static class BrokerCertificate
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new FormatException(
-                $"{file} gives no certificate for the broker: {error.Message} It has to hold a certificate and its key (PEM).",
+                $"{file} could not be loaded as a certificate for the broker: {error.Message} It must contain a certificate and its key (PEM).",
                 error
             );
         }

@@ -129,6 +129,6 @@ internal sealed partial class RabbitLink(
     [LoggerMessage(3301, LogLevel.Warning, "The broker connection for {Purpose} to {Place} is lost; trying again ({Error})")]
     private partial void LogLost(string purpose, string place, string error);
 
-    [LoggerMessage(3302, LogLevel.Information, "The broker connection for {Purpose} is back")]
+    [LoggerMessage(3302, LogLevel.Information, "The broker connection for {Purpose} is restored")]
     private partial void LogBack(string purpose);
 }

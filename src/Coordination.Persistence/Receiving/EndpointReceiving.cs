@@ -176,6 +176,6 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         return true;
     }
 
-    [LoggerMessage(3304, LogLevel.Warning, "Endpoint {Endpoint} receives nothing from the broker; trying again: {Reason}")]
+    [LoggerMessage(3304, LogLevel.Warning, "Endpoint {Endpoint} cannot receive from the broker; trying again: {Reason}")]
     private partial void LogLost(string endpoint, string reason);
 }

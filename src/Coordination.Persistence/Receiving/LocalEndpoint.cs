@@ -262,6 +262,6 @@ internal sealed partial class LocalEndpoint
         ThreadPool.UnsafeQueueUserWorkItem(endpoint => endpoint.Pump(), this, preferLocal: false);
     }
 
-    [LoggerMessage(3201, LogLevel.Warning, "A message at {Endpoint} could not be handled now and comes again ({Error}: {Message})")]
+    [LoggerMessage(3201, LogLevel.Warning, "A message at {Endpoint} could not be handled and will be redelivered ({Error}: {Message})")]
     private partial void LogReturned(string endpoint, string error, string message);
 }

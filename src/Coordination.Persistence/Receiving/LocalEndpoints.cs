@@ -54,7 +54,7 @@ internal sealed class LocalEndpoints(IServiceProvider services)
             if (endpoints.ContainsKey(contribution.Name))
             {
                 throw new ConfigurationException(
-                    $"There are two endpoints of the name {contribution.Name}: put their consumers and sagas into one."
+                    $"There are two endpoints named {contribution.Name}: put their consumers and sagas into one."
                 );
             }
 

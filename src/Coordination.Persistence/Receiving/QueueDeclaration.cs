@@ -78,9 +78,9 @@ internal static class QueueDeclaration
                 $"The queue of endpoint {endpoint.InputAddress.Segments[^1]} could not be declared: {refused.ShutdownReason.ReplyText}. "
                     + (
                         refused.ShutdownReason.ReplyCode == 406
-                            ? "A queue cannot change its arguments: delete it when it is empty, or name the endpoint anew."
-                            : "Where the user is a team's, `coordination teams add TEAM --agents TYPES` gives it the queues of these agents. Where no program "
-                                + "may declare, declare queues at deployment and set RabbitMqOptions.DeclareTopology to false."
+                            ? "A queue cannot change its arguments: delete it when it is empty, or rename the endpoint."
+                            : "If the user belongs to a team, `coordination teams add TEAM --agents TYPES` grants it those agents' queues. If programs "
+                                + "may not declare queues, declare them at deployment and set RabbitMqOptions.DeclareTopology to false."
                     ),
                 refused
             );

@@ -161,6 +161,6 @@ internal sealed partial class RabbitReceiving(
         }
     }
 
-    [LoggerMessage(3303, LogLevel.Warning, "Stopped before every message was handled to its end; the broker delivers those again")]
+    [LoggerMessage(3303, LogLevel.Warning, "The process stopped while messages were still being handled; the broker will redeliver them")]
     private partial void LogCutShort();
 }

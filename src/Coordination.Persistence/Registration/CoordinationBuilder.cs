@@ -66,21 +66,21 @@ public sealed class CoordinationBuilder
         if (Transport is null)
         {
             throw new InvalidOperationException(
-                "No transport is chosen. Call UseRabbitMq(\"amqp://...\") or UseInMemory() in AddCoordination."
+                "No transport is configured. Call UseRabbitMq(\"amqp://...\") or UseInMemory() in AddCoordination."
             );
         }
 
         if (Store is null)
         {
             throw new InvalidOperationException(
-                "No store is chosen. Call UsePostgres(\"Host=...\") or UseSqlite(\"file\") in AddCoordination."
+                "No store is configured. Call UsePostgres(\"Host=...\") or UseSqlite(\"file\") in AddCoordination."
             );
         }
 
         if (Transport is Transport.InMemory != (Store == "SQLite"))
         {
             throw new InvalidOperationException(
-                "UseInMemory goes with UseSqlite (one process), UseRabbitMq with UsePostgres (many). Other pairs cannot keep the promise that nothing is lost."
+                "Combine UseInMemory with UseSqlite (one process), or UseRabbitMq with UsePostgres (several processes). Other combinations could lose messages."
             );
         }
     }

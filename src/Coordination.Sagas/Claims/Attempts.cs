@@ -116,7 +116,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
                     IsSending: row.GetBoolean(2),
                     Parked: row.IsDBNull(3)
                         ? null
-                        : new ParkedAnswer(row.GetString(3), Short($"its answer is a dead letter: {row.GetString(4)}"))
+                        : new ParkedAnswer(row.GetString(3), Short($"its result is a dead letter: {row.GetString(4)}"))
                 ),
             cancellationToken
         );

@@ -23,7 +23,7 @@ public static class BallotAudit
         {
             hash = BallotRecord.Hash(hash, line.Text);
             if (hash != line.Hash)
-                return [$"line {i + 1}: the text or a line before it was changed: its hash is another."];
+                return [$"line {i + 1}: the hash does not match, so this line or an earlier one was changed."];
             try
             {
                 records.Add((BallotRecord.Parse(line.Text), line.Text));
@@ -35,7 +35,7 @@ public static class BallotAudit
         }
         var faults = ImmutableArray.CreateBuilder<string>();
         if (lastHash is not null && hash != lastHash)
-            faults.Add($"the record ends with line {lines.Count}; the ballot's row knows of another last line.");
+            faults.Add($"the record ends with line {lines.Count}, but the ballot's row has the hash of a different last line.");
         faults.AddRange(new BallotReplay(records).Run());
         return faults.ToImmutable();
     }

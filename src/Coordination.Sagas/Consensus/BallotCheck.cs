@@ -25,7 +25,7 @@ public static class BallotCheck
         if (ballot.Rule.Kind == QuorumKind.KOfN && (ballot.Rule.K < 1 || ballot.Rule.K > n))
             Add(faults, "policy.k", $"is {ballot.Rule.K} and must be 1 to {n}, the size of the electorate");
         if (ballot.Rule.Kind == QuorumKind.Byzantine && n < 4)
-            Add(faults, "electorate", $"has {n} voters; the byzantine rule needs 4 at least: with fewer, one liar decides");
+            Add(faults, "electorate", $"has {n} voters; the byzantine rule needs at least 4 to tolerate one faulty voter");
         OptionFaults(ballot.Options, faults);
         if (n is 0 or > MaxElectors)
             Add(faults, "electorate", $"has {n} voters and must have 1 to {MaxElectors}");
@@ -57,10 +57,10 @@ public static class BallotCheck
             Add(
                 faults,
                 "electorate",
-                $"has voters of {families} model {(families == 1 ? "family" : "families")}; the policy needs {ballot.Rule.Diversity}: models of one family err together"
+                $"has voters of {families} model {(families == 1 ? "family" : "families")}; the policy needs {ballot.Rule.Diversity}, because models of one family make correlated errors"
             );
         if (ballot.Rule.Kind == QuorumKind.Weighted && Weights.Of(ballot.Electorate, ballot.Rule.Rho).Sum() <= Weights.Tolerance)
-            Add(faults, "electorate", "has no weight: too few of its voters have been right more often than a coin");
+            Add(faults, "electorate", "has no weight: too few of its voters have been right more often than chance");
         return faults;
     }
 
@@ -74,9 +74,9 @@ public static class BallotCheck
             if (string.IsNullOrWhiteSpace(options[i]) || options[i].Length > 100)
                 Add(faults, $"options[{i}]", "must have 1 to 100 characters and not be blank");
             else if (Vote.IsAbstention(options[i]))
-                Add(faults, $"options[{i}]", $"is {options[i]}, which means no option at all");
+                Add(faults, $"options[{i}]", $"is {options[i]}, a name that is reserved for 'no option'");
             else if (!seen.Add(options[i]))
-                Add(faults, $"options[{i}]", $"'{options[i]}' is in the list already");
+                Add(faults, $"options[{i}]", $"'{options[i]}' is already in the list");
         }
     }
 
@@ -85,7 +85,7 @@ public static class BallotCheck
         if (string.IsNullOrWhiteSpace(elector.Voter))
             Add(faults, path + ".voter", "must not be blank");
         else if (!seen.Add(elector.Voter))
-            Add(faults, path + ".voter", $"'{elector.Voter}' is in the electorate already: one vote a principal");
+            Add(faults, path + ".voter", $"'{elector.Voter}' is already in the electorate; each voter has one vote");
         if (elector.Judged < 0)
             Add(faults, path + ".judged", $"is {elector.Judged} and must be 0 or more");
         if (elector.Correct < 0 || elector.Correct > elector.Judged)

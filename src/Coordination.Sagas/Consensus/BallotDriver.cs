@@ -75,7 +75,7 @@ public sealed class BallotDriver
                         Code = ReasonCode.Expired,
                         Path = "headers." + EnvelopeHeaders.Hops,
                         Message =
-                            $"{cause.HopsLeft} hops are left; a ballot needs {MinimumHops}: to the voter, to the vote, and one to spare.",
+                            $"{cause.HopsLeft} hops are left; a ballot needs {MinimumHops}: one for the request, one for the vote, and one spare.",
                     },
                 ]
             );
@@ -129,7 +129,7 @@ public sealed class BallotDriver
                 {
                     Code = ReasonCode.IdempotencyConflict,
                     Path = "ballotId",
-                    Message = $"ballot {opening.BallotId} was opened before with another content; take a new id for a new ballot.",
+                    Message = $"ballot {opening.BallotId} was already opened with different content; use a new id for a new ballot.",
                 },
             ];
             Refuse(work, cause, TeamOf(context), opening.BallotId, problems);
@@ -156,7 +156,7 @@ public sealed class BallotDriver
             if (reason is ReasonCode.UnregisteredSender or ReasonCode.SenderMismatch)
                 logger.MessageRefused(
                     typeof(T).Name,
-                    sender.User ?? "no user of the broker",
+                    sender.User ?? "no broker user",
                     context.Saga.CorrelationId,
                     reason,
                     decision.RefusalDetail
@@ -250,5 +250,5 @@ public sealed class BallotDriver
     private static Envelope Cause(ConsumeContext context) =>
         context.TryGetPayload<Envelope>(out var envelope)
             ? envelope
-            : throw new InvalidOperationException("A ballot needs the envelope of its message: its endpoint lacks the guard.");
+            : throw new InvalidOperationException("A ballot needs the envelope of its message: its endpoint is missing the guard filter.");
 }

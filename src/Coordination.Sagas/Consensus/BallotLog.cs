@@ -30,10 +30,10 @@ internal static partial class BallotLog
     [LoggerMessage(
         2007,
         LogLevel.Information,
-        "Ballot {BallotId} waits for {People} of the people until {EndsAt:u}, {Outcome}: coordination ballots show {BallotId}"
+        "Ballot {BallotId} needs a decision from {People} person(s) by {EndsAt:u} ({Outcome}); see coordination ballots show {BallotId}"
     )]
     public static partial void PeopleAsked(this ILogger logger, Guid ballotId, int people, DateTimeOffset? endsAt, string? outcome);
 
-    [LoggerMessage(2005, LogLevel.Warning, "Ballot {BallotId}: tier {Asked} was asked for; the policy's {Tier} is used")]
+    [LoggerMessage(2005, LogLevel.Warning, "Ballot {BallotId}: tier {Asked} was requested; the policy's {Tier} is used")]
     public static partial void LowerTierAsked(this ILogger logger, Guid ballotId, string asked, string tier);
 }

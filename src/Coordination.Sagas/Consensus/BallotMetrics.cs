@@ -26,7 +26,7 @@ internal sealed class BallotMetrics : IDisposable
         escalated = meter.CreateCounter<long>(
             "coordination.ballots.escalated",
             "{ballot}",
-            "Ballots people were asked about, by policy and outcome"
+            "Ballots escalated to people, by policy and outcome"
         );
         refused = meter.CreateCounter<long>("coordination.ballots.refused", "{message}", "Messages without effect, by type and reason");
         flips = meter.CreateCounter<long>(

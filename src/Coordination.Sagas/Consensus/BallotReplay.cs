@@ -29,7 +29,7 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
         // A forged line can hold what the rules never meet, for example no electorate at all: that is a finding, and other ballots are still to be verified.
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or NullReferenceException or IndexOutOfRangeException)
         {
-            Ends($"the rules cannot take it: {e.Message}");
+            Ends($"the rules cannot process it: {e.Message}");
         }
         return deviations;
     }
@@ -43,7 +43,7 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
         }
         if (said.Rules != BallotRules.Version)
         {
-            Ends($"the ballot was counted by version {said.Rules} of the rules; here is version {BallotRules.Version}.");
+            Ends($"the ballot was counted by version {said.Rules} of the rules, but this build has version {BallotRules.Version}.");
             return;
         }
         var opening = Founded(said);
@@ -53,7 +53,7 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
         {
             // What could not be tallied has no outcome to compare.
             goesOn = false;
-            deviations.Add($"line 1: such a ballot is not opened: {problem}");
+            deviations.Add($"line 1: the rules would not have opened this ballot: {problem}");
         }
         while (goesOn && next < lines.Count)
         {
@@ -86,7 +86,7 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
     {
         var line = lines[next].Record;
         if (line.StoodMs is { } stood && (stood <= 0 || stood > (line.At - lines[next - 1].Record.At + Leeway).TotalMilliseconds))
-            deviations.Add($"line {next + 1}: the ballot cannot have stood still for {stood} ms since the line before.");
+            deviations.Add($"line {next + 1}: the ballot cannot have been paused for {stood} ms since the previous line.");
         ballot = BallotClock.Moved(ballot, line.StoodMs);
         // Messages reach a ballot by its id; the rules never see another's.
         if (line.Vote?.Cast.BallotId is { } other && other != ballot.Opening.BallotId)

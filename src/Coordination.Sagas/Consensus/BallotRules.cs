@@ -68,7 +68,7 @@ public static class BallotRules
                 turn.OutcomeReported(outcome);
                 break;
             default:
-                throw new ArgumentException($"{message?.GetType().Name} is no message of a ballot.", nameof(message));
+                throw new ArgumentException($"{message?.GetType().Name} is not a ballot message.", nameof(message));
         }
         return turn.Decide();
     }

@@ -56,7 +56,7 @@ internal sealed partial class BallotTurn(BallotState state, DateTimeOffset now)
     private void WaitOn(DateTimeOffset end)
     {
         actions.Add(new BallotAction.WaitOn());
-        Refuse(ReasonCode.ContractInvalid, $"The time is not over before {end:O}.");
+        Refuse(ReasonCode.ContractInvalid, $"The deadline is not reached until {end:O}.");
     }
 
     public void TimeIsOver()

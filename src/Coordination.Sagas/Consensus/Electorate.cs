@@ -92,7 +92,7 @@ internal static class Electorate
         var problems = new List<Problem>();
         if (electors.Length < Tiers.Electors(policy.Tier))
             problems.Add(
-                Refusal($"electorate has {electors.Length} voters; tier {policy.Tier} needs {Tiers.Electors(policy.Tier)} at least.")
+                Refusal($"electorate has {electors.Length} voters; tier {policy.Tier} needs at least {Tiers.Electors(policy.Tier)}.")
             );
         if (policy.Signed)
         {

@@ -56,7 +56,7 @@ internal static class LineDifference
         // Who reads the line may take the first or the last of two.
         var twice = recorded.EnumerateObject().GroupBy(member => member.Name, StringComparer.Ordinal).Where(same => same.Count() > 1);
         foreach (var same in twice)
-            yield return $"{(path.Length == 0 ? same.Key : $"{path}.{same.Key}")} is there {same.Count()} times; the rules would have written it once";
+            yield return $"{(path.Length == 0 ? same.Key : $"{path}.{same.Key}")} occurs {same.Count()} times; the rules would have written it once";
     }
 
     private static bool AreSame(JsonElement recorded, JsonElement byRules) =>

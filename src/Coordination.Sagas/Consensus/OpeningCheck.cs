@@ -55,7 +55,7 @@ internal sealed class OpeningCheck
             if (!voters.ContainsKey(names[i]))
                 problems.Add(Refusal($"voters[{i}]", $"'{names[i]}' is not defined at the host."));
             else if (names.IndexOf(names[i]) < i)
-                problems.Add(Refusal($"voters[{i}]", $"'{names[i]}' is in the list already: one vote a principal."));
+                problems.Add(Refusal($"voters[{i}]", $"'{names[i]}' is already in the list; each voter has one vote."));
             else if (policy.Arbiter == names[i] && UsesArbiter(policy))
                 problems.Add(Refusal($"voters[{i}]", $"'{names[i]}' is the policy's arbiter."));
         }
@@ -67,11 +67,11 @@ internal sealed class OpeningCheck
                 && !(voter.VetoDomains.IsEmpty && voter.ExpertDomains.IsEmpty)
             )
         )
-            problems.Add(
-                Refusal("voters", $"leave out '{unheard}', who may veto or is an expert: the policy's voters with such a right stay.")
-            );
+            problems.Add(Refusal("voters", $"must include '{unheard}': the policy's experts and voters with a veto cannot be left out."));
         if (named.Domain is { } own && message.Domain is { } other && other != own)
-            problems.Add(Refusal("domain", $"is '{other}'; the policy '{named.Name}' is about '{own}': take a policy of that domain."));
+            problems.Add(
+                Refusal("domain", $"is '{other}'; the policy '{named.Name}' is for '{own}'. Use a policy for the ballot's domain.")
+            );
         if (names.IsEmpty)
             problems.Add(Refusal("voters", "are named neither here nor by the policy."));
         if (problems.Count > 0)
@@ -90,7 +90,12 @@ internal sealed class OpeningCheck
             ? (opening, [])
             : (
                 null,
-                [Refusal("subject", "is too large, with options and evidence, for a message to the voters: give a reference instead.")]
+                [
+                    Refusal(
+                        "subject",
+                        "is too large for a message to the voters, together with the options and evidence. Pass a reference instead."
+                    ),
+                ]
             );
     }
 

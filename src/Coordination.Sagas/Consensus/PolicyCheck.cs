@@ -15,7 +15,7 @@ internal static class PolicyCheck
         foreach (var voter in options.Voters)
         {
             if (!IsName(voter.Name))
-                faults.Add($"Voter '{voter.Name}': a name is 1 to 64 of a-z 0-9 -.");
+                faults.Add($"Voter '{voter.Name}': the name must be 1 to 64 characters from a-z, 0-9 and '-'.");
             if (!voters.TryAdd(voter.Name, voter))
                 faults.Add($"Voter '{voter.Name}' is defined twice.");
             if (voter.PublicKey is { } pem && !IsPublicKey(pem))
@@ -28,13 +28,13 @@ internal static class PolicyCheck
                 .Where(same => same.Count() > 1)
         )
             faults.Add(
-                $"Voters {string.Join(", ", same.Select(v => $"'{v.Name}'"))} have the same public key: who holds it would vote for all of them."
+                $"Voters {string.Join(", ", same.Select(v => $"'{v.Name}'"))} have the same public key, so one private key could vote for all of them."
             );
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var policy in options.Policies)
         {
             if (!IsName(policy.Name))
-                faults.Add($"Policy '{policy.Name}': a name is 1 to 64 of a-z 0-9 -.");
+                faults.Add($"Policy '{policy.Name}': the name must be 1 to 64 characters from a-z, 0-9 and '-'.");
             if (!names.Add(policy.Name))
                 faults.Add($"Policy '{policy.Name}' is defined twice.");
             faults.AddRange(Of(policy, voters).Select(fault => $"Policy '{policy.Name}': {fault}"));
@@ -53,11 +53,11 @@ internal static class PolicyCheck
     private static IEnumerable<string> Of(BallotPolicy policy, Dictionary<string, VoterProfile> voters)
     {
         if (policy.Version < 1)
-            yield return "a version is 1 or more.";
+            yield return "the version must be 1 or more.";
         if (policy.Tier == RiskTier.T0)
-            yield return "tier T0 needs no vote: take T1 to T3.";
+            yield return "tier T0 needs no vote: use T1 to T3.";
         if (policy.Domain is { } domain && !IsName(domain))
-            yield return $"domain '{domain}' must be 1 to 64 of a-z 0-9 -.";
+            yield return $"domain '{domain}' must be 1 to 64 characters from a-z, 0-9 and '-'.";
         if (policy.Deadline < TimeSpan.FromMilliseconds(100) || policy.Deadline > TimeSpan.FromDays(30))
             yield return $"deadline {policy.Deadline} must be from 100 ms to 30 days.";
         if (policy.PeopleDeadline < TimeSpan.FromSeconds(1) || policy.PeopleDeadline > TimeSpan.FromDays(30))
@@ -76,9 +76,9 @@ internal static class PolicyCheck
                 yield return $"its arbiter '{policy.Arbiter}' has no public key; its votes are signed.";
         }
         if (!policy.Panels.IsEmpty && Tiers.Apply(policy, policy.Tier).Rule.Kind == QuorumKind.Byzantine)
-            yield return "panels and the byzantine rule do not go together: its quorum is over everybody.";
+            yield return "panels cannot be combined with the byzantine rule, whose quorum counts the whole electorate.";
         if (policy.Panels.Zip(policy.Panels.Skip(1)).Any(pair => pair.First >= pair.Second) || policy.Panels.Any(size => size < 1))
-            yield return "sizes of panels must rise.";
+            yield return "panel sizes must be in increasing order.";
         if (policy.Voters.IsEmpty)
         {
             // Who votes is known when a ballot names them; what the rule itself cannot mean is known now.

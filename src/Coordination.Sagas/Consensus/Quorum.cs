@@ -18,7 +18,7 @@ public static class Quorum
             QuorumKind.KOfN => rule.K,
             QuorumKind.Unanimity => electors,
             QuorumKind.Byzantine => Byzantine(electors),
-            _ => throw new ArgumentOutOfRangeException(nameof(rule), rule.Kind, "This rule counts weight, not heads."),
+            _ => throw new ArgumentOutOfRangeException(nameof(rule), rule.Kind, "This rule counts weights, not the number of voters."),
         };
     }
 

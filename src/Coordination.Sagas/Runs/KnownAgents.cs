@@ -42,7 +42,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
                 {
                     Code = ReasonCode.AdmissionDenied,
                     Path = $"plan.steps[{i}].compensation.agentType",
-                    Message = $"agent '{type}' cannot undo anything: its class has to be an ICompensatingAgent",
+                    Message = $"agent '{type}' cannot compensate: its class must implement ICompensatingAgent",
                 };
             }
         }
@@ -67,7 +67,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
                     Code = ReasonCode.AdmissionDenied,
                     Path = $"plan.steps[{i}].contract",
                     Message =
-                        $"no agent of type '{type}' has announced contract '{contract}'{Nearest.Hint(contract, spoken)}; known are {string.Join(", ", spoken.Order(StringComparer.Ordinal).Take(20))}",
+                        $"no agent of type '{type}' has announced contract '{contract}'{Nearest.Hint(contract, spoken)}; known contracts: {string.Join(", ", spoken.Order(StringComparer.Ordinal).Take(20))}",
                 };
             }
         }

@@ -79,7 +79,7 @@ public sealed class RunDriver
         {
             throw new MessageRefusedException(
                 ReasonCode.SenderMismatch,
-                $"Step '{submission.Parent!.StepId}' of run {submission.Parent.RunId} is no step of team '{team.Name}'."
+                $"Step '{submission.Parent!.StepId}' of run {submission.Parent.RunId} does not belong to team '{team.Name}'."
             );
         }
         var problems = Problems(submission, cause, known);
@@ -481,7 +481,8 @@ public sealed class RunDriver
                 {
                     Code = ReasonCode.Expired,
                     Path = "headers." + EnvelopeHeaders.Hops,
-                    Message = $"{cause.HopsLeft} hops are left; a run needs {MinimumHops}: to the agent, to the answer, and one to spare.",
+                    Message =
+                        $"{cause.HopsLeft} hops are left; a run needs {MinimumHops}: one for the command, one for the result, and one spare.",
                 }
             );
         }
@@ -507,5 +508,5 @@ public sealed class RunDriver
     private static Envelope Cause(ConsumeContext context) =>
         context.TryGetPayload<Envelope>(out var envelope)
             ? envelope
-            : throw new InvalidOperationException("A run needs the envelope of its message: its endpoint lacks the guard.");
+            : throw new InvalidOperationException("A run needs the envelope of its message: its endpoint is missing the guard filter.");
 }

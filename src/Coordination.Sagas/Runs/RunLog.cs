@@ -17,7 +17,11 @@ internal static partial class RunLog
     [LoggerMessage(4103, LogLevel.Warning, "Run {RunId} was refused, {Reason}: {Problems} problem(s), the first: {First}")]
     public static partial void RunRefused(this ILogger logger, Guid runId, string reason, int problems, string first);
 
-    [LoggerMessage(4104, LogLevel.Information, "Submission {RunId} joined run {Joined}, which does the same for {Scope}")]
+    [LoggerMessage(
+        4104,
+        LogLevel.Information,
+        "Submission {RunId} joined run {Joined}, which has the same requester and business scope {Scope}"
+    )]
     public static partial void RunJoined(this ILogger logger, Guid runId, Guid joined, string scope);
 
     [LoggerMessage(4105, LogLevel.Debug, "{Message} had no effect on run {RunId}, {Reason}: {Detail}")]

@@ -146,7 +146,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                 Reason = ReasonCode.ContractInvalid,
                 IncidentId = $"{envelope.MessageId:N}",
                 Detail =
-                    $"What the step is given is too large for a message, and agents of type '{agentType}' read nothing else: they have no library.",
+                    $"The step's input is too large for a message. Agents of type '{agentType}' do not use the .NET library, so they cannot read input that is stored outside the message.",
                 Compensating = order is CompensateStep ? true : null,
             },
             envelope
@@ -164,7 +164,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                 {
                     RunId = child,
                     RequestedBy = $"run {saga.CorrelationId}",
-                    Note = "the run that asked for it does not go on",
+                    Note = "its parent step or run is not continuing",
                     Force = force ? true : null,
                 },
                 Of(saga, cause) with
@@ -201,8 +201,8 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
     {
         var why = run switch
         {
-            { Ending.RequestedBy: { } person } => $", as {person} has cancelled it",
-            { FailedStep: { } failed } => $", as its step '{failed}' failed",
+            { Ending.RequestedBy: { } person } => $" because {person} cancelled it",
+            { FailedStep: { } failed } => $" because its step '{failed}' failed",
             { Reason: { } reason } => $": {reason}",
             _ => "",
         };
@@ -213,7 +213,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                 {
                     RunId = undo.RunId,
                     RequestedBy = $"run {saga.CorrelationId}",
-                    Note = $"step '{undo.StepId}' of run '{run.Plan.Name}' had called it, and that run is undone{why}",
+                    Note = $"step '{undo.StepId}' of run '{run.Plan.Name}' started it, and that run is being compensated{why}",
                 },
                 Of(saga, cause) with
                 {

@@ -29,14 +29,14 @@ internal sealed class RunMetrics : IDisposable
             "Messages that came too late for their run, by type and reason"
         );
         retries = meter.CreateCounter<long>("coordination.steps.retries", "{attempt}", "Attempts after the first, by agent type");
-        active = meter.CreateUpDownCounter<long>("coordination.runs.active", "{run}", "Runs started less runs ended by this process");
+        active = meter.CreateUpDownCounter<long>("coordination.runs.active", "{run}", "Runs started minus runs ended by this process");
         duration = meter.CreateDuration("coordination.runs.duration", "Time from acceptance to the end, by status");
         stepDuration = meter.CreateDuration(
             "coordination.steps.duration",
             "Time from a step's first dispatch to its end, by agent type and status"
         );
-        waited = meter.CreateDuration("coordination.steps.waited", "Time an attempt was on its way to a worker and back, by agent type");
-        worked = meter.CreateDuration("coordination.steps.worked", "Time a worker had an attempt, by agent type");
+        waited = meter.CreateDuration("coordination.steps.waited", "Time an attempt spent in transit and in queues, by agent type");
+        worked = meter.CreateDuration("coordination.steps.worked", "Time an attempt spent in a worker, by agent type");
     }
 
     public void Started(RunState run)

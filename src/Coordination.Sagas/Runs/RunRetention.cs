@@ -153,9 +153,9 @@ internal sealed partial class RunRetention(
             cancellationToken
         );
 
-    [LoggerMessage(4106, LogLevel.Information, "{Runs} runs that ended long ago were removed with their history")]
+    [LoggerMessage(4106, LogLevel.Information, "{Runs} runs past their retention period were deleted with their history")]
     private partial void LogRemoved(long runs);
 
-    [LoggerMessage(4107, LogLevel.Warning, "Runs that ended long ago could not be removed; the next turn tries again")]
+    [LoggerMessage(4107, LogLevel.Warning, "Runs past their retention period could not be deleted; the next sweep will try again")]
     private partial void LogFailed(Exception error);
 }

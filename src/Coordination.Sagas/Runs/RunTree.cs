@@ -13,27 +13,27 @@ internal static class RunTree
     {
         var asked = submission.Parent!;
         if (parent is { IsAtWork: false, Status: RunStatus.Cancelling or RunStatus.Cancelled })
-            return Because(ReasonCode.Cancelled, $"run {asked.RunId} was cancelled, and nothing begins below it any more");
+            return Because(ReasonCode.Cancelled, $"run {asked.RunId} was cancelled, so no run can start below it");
         if (parent.Descendants >= RunLimits.MostDescendants)
             return Because(
                 ReasonCode.DepthExceeded,
-                $"there are {RunLimits.MostDescendants:N0} runs below run {parent.Root} already. Submit independent work with Detached"
+                $"there are already {RunLimits.MostDescendants:N0} runs below run {parent.Root}. Submit independent work with Detached"
             );
         if (asked.Call is not { } call)
             return null;
         if (!parent.IsAtWork)
-            return Because(ReasonCode.StaleGeneration, $"step '{asked.StepId}' of run {asked.RunId} does not wait for '{call}' any more");
+            return Because(ReasonCode.StaleGeneration, $"step '{asked.StepId}' of run {asked.RunId} is no longer waiting for '{call}'");
         if (parent.MayCallMore)
             return null;
         return parent.Depth >= bound.Depth
                 ? Because(
                     ReasonCode.DepthExceeded,
-                    $"'{call}' would be {parent.Depth + 1} levels below run {parent.Root}, where {bound.Depth} are allowed"
+                    $"'{call}' would be {parent.Depth + 1} levels below run {parent.Root}, and the limit is {bound.Depth}"
                 )
             : parent.Descendants >= bound.Runs
                 ? Because(
                     ReasonCode.DepthExceeded,
-                    $"there are {parent.Descendants} runs below run {parent.Root}, where {bound.Runs} are allowed"
+                    $"there are {parent.Descendants} runs below run {parent.Root}, and the limit is {bound.Runs}"
                 )
             : null;
     }

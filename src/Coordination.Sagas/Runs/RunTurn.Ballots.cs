@@ -131,7 +131,7 @@ internal sealed partial class RunTurn
                 Fail(
                     step.Id,
                     ReasonOf(decided),
-                    decided.Option is { } other ? $"it was decided: {other}" : decided.Detail,
+                    decided.Option is { } other ? $"the ballot decided: {other}" : decided.Detail,
                     incidentId: null
                 );
             }
@@ -168,7 +168,7 @@ internal sealed partial class RunTurn
             Fail(
                 id,
                 ReasonCode.ContractInvalid,
-                "what is to be voted on is too large for a message: pass references instead",
+                "the ballot's subject is too large for a message: pass references instead",
                 incidentId: null
             );
             return;

@@ -185,7 +185,7 @@ internal sealed partial class RunTurn
                         Status = StepStatus.CompensationFailed,
                         InDoubt = s.InDoubt || s.Status == StepStatus.Compensating,
                         Reason = ReasonCode.DeadlineExceeded,
-                        Detail = "not undone in time",
+                        Detail = "not compensated in time",
                         WaitEndsAt = null,
                         EndedAt = context.Now,
                     }
@@ -250,7 +250,7 @@ internal sealed partial class RunTurn
             }
             actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, plan[step.Id].AgentType, Force: true));
             Update(step.Id, s => s with { InDoubt = true });
-            Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, "did not answer the request to stop", incidentId: null);
+            Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, "the agent did not respond to the cancellation", incidentId: null);
         }
     }
 
@@ -303,7 +303,7 @@ internal sealed partial class RunTurn
                 id,
                 FailureClass.Permanent,
                 ReasonCode.ContractInvalid,
-                $"input and output have {bytes} bytes together; at most {context.Limits.MaxCompensationBytes} fit into the order to undo",
+                $"input and output have {bytes} bytes together; at most {context.Limits.MaxCompensationBytes} fit into the compensation command",
                 incidentId: null
             );
             return;
@@ -331,7 +331,7 @@ internal sealed partial class RunTurn
 
     private RunAction.Compensate UndoOrder(StepState step) => new(step.Id, step.Attempt, TimeoutOf(plan[step.Id].Compensation!.TimeoutMs));
 
-    private const string NotBegun = "no worker had begun it";
+    private const string NotBegun = "no worker had started it";
 
     private bool IsWithdrawn(StepState step) => context.Withdrawn.Contains((step.Id, step.Attempt));
 

@@ -49,7 +49,7 @@ internal sealed partial class RunTurn
             bytes > context.Limits.MaxOutputBytes
                 ? $"the output has {bytes} bytes, at most {context.Limits.MaxOutputBytes} are allowed: return a reference instead"
             : kept > context.Limits.MaxStoredBytes
-                ? $"the output has {bytes} bytes; with it the run would keep {kept} of at most {context.Limits.MaxStoredBytes}: return a reference instead"
+                ? $"the output has {bytes} bytes; with it the run would store {kept} of at most {context.Limits.MaxStoredBytes}: return a reference instead"
             : null;
         if (detail is not null)
         {
@@ -61,7 +61,7 @@ internal sealed partial class RunTurn
         {
             var missing = message.Missing is { Count: > 0 } lacks ? $"missing: {string.Join("; ", lacks)}" : null;
             var forgotten = message.Forgotten is { Count: > 0 } left
-                ? $"did not ask again for what it had done: {string.Join("; ", left)}"
+                ? $"the replay did not request these earlier effects: {string.Join("; ", left)}"
                 : null;
             var position = 1 + run.Steps.Max(s => s.CompletedAs ?? 0);
             Update(
@@ -144,7 +144,7 @@ internal sealed partial class RunTurn
             StoredBytes + added > context.Limits.MaxStoredBytes
             || answers.Values.Sum(a => JsonSize.Of(a)) + added > context.Limits.MaxAnswerBytes;
         var problem = isTooLarge
-            ? $"The answer of {bytes} bytes is more than the run may keep."
+            ? $"The answer of {bytes} bytes exceeds the run's storage limit."
             : AnswerCheck.Mismatch(step.Question!, answer.Answer);
         if (problem is not null)
         {
@@ -212,7 +212,13 @@ internal sealed partial class RunTurn
             default:
                 var agentType = compensating ? plan[step.Id].Compensation!.AgentType : plan[step.Id].AgentType;
                 actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, agentType, Force: true));
-                Unanswered(step.Id, compensating, FailureClass.Timeout, ReasonCode.DeadlineExceeded, "no answer within the attempt's time");
+                Unanswered(
+                    step.Id,
+                    compensating,
+                    FailureClass.Timeout,
+                    ReasonCode.DeadlineExceeded,
+                    "the attempt timed out without a result"
+                );
                 break;
         }
     }
@@ -252,7 +258,7 @@ internal sealed partial class RunTurn
     }
 
     private const int MostLost = 3;
-    private const string Lost = "the attempt ended and its answer did not arrive";
+    private const string Lost = "the attempt ended, but its result did not arrive";
 
     private void Unanswered(string id, bool compensating, string failureClass, string reason, string detail)
     {
@@ -328,7 +334,7 @@ internal sealed partial class RunTurn
             bytes <= context.Limits.MaxInputBytes
             || (bytes <= BodyLimits.Most && JsonSize.Of(Light(input).Input) <= context.Limits.MaxInputBytes)
             ? null
-            : $"the input has {bytes} bytes with the outputs it takes; at most {BodyLimits.Most} are allowed";
+            : $"the input has {bytes} bytes including the outputs of earlier steps; at most {BodyLimits.Most} are allowed";
     }
 
     // No attempt outlives its run.

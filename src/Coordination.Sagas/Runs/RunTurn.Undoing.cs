@@ -33,12 +33,12 @@ internal sealed partial class RunTurn
     }
 
     private string? WhyNotUndone() =>
-        !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it, and what it has done is undone"
-        : run.IsActive ? "the run is being undone already"
+        !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it to compensate its completed steps"
+        : run.IsActive ? "the run is already being compensated"
         : run.PivotPassed || (run.Ending is null && !context.IsUndoneWithCaller)
-            ? $"the run is {RunJson.NameOf(run.Status)}: what it has done stands"
+            ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
         : context.IsUndoneWithCaller || HasFailedToUndo || NextToUndo() is not null ? null
-        : "nothing is left to undo";
+        : "nothing is left to compensate";
 
     private void GoOnUndoing()
     {

@@ -68,7 +68,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             Record(HistoryEvents.Joined, data: [("requester", submission.Requester)]);
             return;
         }
-        var detail = $"run {run.RunId} was submitted before with another plan; take a new run id for new work";
+        var detail = $"run {run.RunId} was submitted before with another plan; use a new run id for new work";
         Refuse(ReasonCode.IdempotencyConflict, detail);
         Publish(
             new RunRejected
@@ -182,7 +182,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 AskForBallotAgain(due.StepId!);
                 break;
             case RunTimerKind.Question:
-                Fail(due.StepId!, ReasonCode.DeadlineExceeded, "nobody answered the question in time", incidentId: null);
+                Fail(due.StepId!, ReasonCode.DeadlineExceeded, "the question was not answered in time", incidentId: null);
                 Advance();
                 break;
         }

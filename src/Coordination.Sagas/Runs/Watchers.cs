@@ -18,7 +18,7 @@ internal static class Watchers
         message switch
         {
             IStepMessage step when AgentTypeOf(run, step) is { } type && !team.Types.Contains(type, StringComparer.Ordinal) =>
-                $"Step '{step.StepId}' of run {run.RunId} is '{type}', which is no agent of team '{team.Name}'.",
+                $"Step '{step.StepId}' of run {run.RunId} has agent type '{type}', which does not belong to team '{team.Name}'.",
             SubmitRun or CancelRun when !Has(watchedBy, team) && !(message is CancelRun && team.ForPeople) =>
                 $"Run {run.RunId} was not submitted by team '{team.Name}'.",
             _ => null,

@@ -73,7 +73,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
             Number = 1,
             At = now,
             Code = ReasonCode.InDoubt,
-            Text = "Delivered again: the delivery before did not come to an end.",
+            Text = "Redelivered: the previous delivery did not finish.",
         };
         work.Execute(
             new Statement(

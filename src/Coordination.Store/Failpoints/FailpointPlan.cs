@@ -37,7 +37,7 @@ internal sealed record FailpointPlan
         {
             return Refused(
                 $"{SwitchVariable}=1 lets this process be killed at failpoints, and its environment is {(string.IsNullOrWhiteSpace(environment) ? "not named, which means Production" : environment)}. "
-                    + $"Remove {SwitchVariable}, or set DOTNET_ENVIRONMENT to another environment than Production."
+                    + $"Remove {SwitchVariable}, or set DOTNET_ENVIRONMENT to an environment other than Production."
             );
         }
 

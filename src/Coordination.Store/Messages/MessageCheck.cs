@@ -27,16 +27,16 @@ internal static class MessageCheck
     {
         if (message is IRunMessage run && envelope.RunId is { } runId && runId != run.RunId)
         {
-            return Invalid(EnvelopeHeaders.RunId, $"names run {runId}, the body names {run.RunId}.");
+            return Invalid(EnvelopeHeaders.RunId, $"names run {runId}, but the body names {run.RunId}.");
         }
 
         if (message is IStepMessage step && envelope.StepId is { } stepId && stepId != step.StepId)
         {
-            return Invalid(EnvelopeHeaders.StepId, $"names step {stepId}, the body names {step.StepId}.");
+            return Invalid(EnvelopeHeaders.StepId, $"names step {stepId}, but the body names {step.StepId}.");
         }
 
         return message is IStepMessage { Attempt: var inBody } && envelope.Attempt is { } attempt && attempt != inBody
-            ? Invalid(EnvelopeHeaders.Attempt, $"names attempt {attempt}, the body names {inBody}.")
+            ? Invalid(EnvelopeHeaders.Attempt, $"names attempt {attempt}, but the body names {inBody}.")
             : null;
     }
 

@@ -22,28 +22,28 @@ public sealed class PersistenceMetrics : IDisposable
 
     public PersistenceMetrics()
     {
-        duplicates = meter.CreateCounter<long>("coordination.inbox.duplicates", "{message}", "Deliveries the inbox already knew");
+        duplicates = meter.CreateCounter<long>("coordination.inbox.duplicates", "{message}", "Duplicate deliveries detected by the inbox");
         delivered = meter.CreateCounter<long>("coordination.outbox.delivered", "{message}", "Messages confirmed by the broker");
         failed = meter.CreateCounter<long>("coordination.outbox.failed", "{message}", "Deliveries that failed and will be tried again");
-        parked = meter.CreateCounter<long>("coordination.deadletters.parked", "{message}", "Messages parked with a reason");
+        parked = meter.CreateCounter<long>("coordination.deadletters.parked", "{message}", "Messages moved to the dead letters");
         expired = meter.CreateCounter<long>(
             "coordination.messages.expired",
             "{message}",
-            "Orders and answers that came after the end of their run or ballot, by contract"
+            "Commands and replies that arrived after the end of their run or ballot, by contract"
         );
         lag = meter.CreateDurationInMs(
             "coordination.outbox.lag",
             "Time from the commit, or from the next try, to the broker's confirmation"
         );
         meter.CreateObservableGauge("coordination.outbox.backlog", () => figures.Backlog, "{message}", "Rows waiting for delivery");
-        meter.CreateObservableGauge("coordination.outbox.timers", () => figures.Timers, "{message}", "Timers waiting for their time");
+        meter.CreateObservableGauge("coordination.outbox.timers", () => figures.Timers, "{message}", "Timers that are not due yet");
         meter.CreateObservableGauge(
             "coordination.outbox.oldest",
             () => figures.OldestDue.TotalSeconds,
             "s",
-            "How long the oldest due row waits"
+            "How long the oldest due row has been waiting"
         );
-        meter.CreateObservableGauge("coordination.deadletters.open", () => figures.Dead, "{message}", "Dead letters open");
+        meter.CreateObservableGauge("coordination.deadletters.open", () => figures.Dead, "{message}", "Open dead letters");
     }
 
     /// <summary>Duplicates seen by this process.</summary>

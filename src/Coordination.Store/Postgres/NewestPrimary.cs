@@ -67,8 +67,8 @@ internal sealed class NewestPrimary
         if (timeline < Volatile.Read(ref newest))
         {
             throw new StalePrimaryException(
-                $"PostgreSQL at {connection.Host}:{connection.Port} is a primary of timeline {timeline}, and there is one of timeline {newest}: "
-                    + "it was replaced. Make it a standby (pg_rewind) before it is started again."
+                $"PostgreSQL at {connection.Host}:{connection.Port} is a primary on timeline {timeline}, but another primary is on timeline {newest}: "
+                    + "this server was replaced. Make it a standby (pg_rewind) before it is started again."
             );
         }
     }

@@ -353,7 +353,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         await AfterTheOneBeforeAsync().ConfigureAwait(false);
         if (!await store.OwnTransactions.WaitAsync(LongestWait, cancellationToken).ConfigureAwait(false))
         {
-            throw new TimeoutException($"No connection was free for a transaction of its own within {LongestWait.TotalSeconds:F0} s.");
+            throw new TimeoutException($"No connection was free for a separate transaction within {LongestWait.TotalSeconds:F0} s.");
         }
 
         permitted = true;

@@ -11,7 +11,9 @@ internal static class StoreServices
     {
         if (services.Any(service => service.ServiceType == typeof(StoreDatabase)))
         {
-            throw new InvalidOperationException("A store is registered already: call AddPostgresStore or AddSqliteStore, and only once.");
+            throw new InvalidOperationException(
+                "A store is already registered. Call either AddPostgresStore or AddSqliteStore, and only once."
+            );
         }
 
         services.TryAddSingleton(TimeProvider.System);

@@ -79,12 +79,12 @@ internal sealed partial class RetentionSweep(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Retention removed {Rows} settled rows.")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Retention deleted {Rows} expired rows.")]
     private partial void LogRemoved(long rows);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The database's role may not remove settled rows: it is left to the hosts.")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "This database role may not delete expired rows; the hosts will.")]
     private partial void LogNoRight();
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Retention could not remove settled rows; it tries again at its next turn.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Retention could not delete expired rows; the next sweep will try again.")]
     private partial void LogFailed(Exception error);
 }

@@ -40,6 +40,6 @@ internal sealed partial class CommitAnnouncer(Func<IOutboxRelay> relay, ILogger<
         }
     }
 
-    [LoggerMessage(3401, LogLevel.Error, "An action after a commit failed; the commit stands")]
+    [LoggerMessage(3401, LogLevel.Error, "An action after a commit failed; the commit is not affected")]
     private partial void LogActionFailed(Exception exception);
 }

@@ -5,7 +5,7 @@ namespace Coordination.Persistence;
 /// false, only <see cref="IUnitOfWork.CommitAsync"/>.
 /// </summary>
 public sealed class DuplicateMessageException(InboxKey key)
-    : Exception($"Message {key.MessageId} was handled before by consumer {key.ConsumerId}; nothing may be done but commit.")
+    : Exception($"Message {key.MessageId} was already handled by consumer {key.ConsumerId}; the unit of work can only be committed.")
 {
     public InboxKey Key { get; } = key;
 }

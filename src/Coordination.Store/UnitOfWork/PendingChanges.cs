@@ -95,7 +95,10 @@ internal sealed class PendingChanges
 
         if (message.Ordered)
         {
-            throw new ArgumentException("A timer cannot be an ordered message: it would hold up everything behind it.", nameof(message));
+            throw new ArgumentException(
+                "A timer cannot be an ordered message: it would block all later messages of its group.",
+                nameof(message)
+            );
         }
 
         // Every timer can be listed and cancelled, so each has a handle.

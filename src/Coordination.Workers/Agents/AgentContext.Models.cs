@@ -29,7 +29,7 @@ public abstract partial class AgentContext
         if (client.GetService<FunctionInvokingChatClient>() is not null)
         {
             throw new ArgumentException(
-                "The client already invokes functions, which would happen below the journal. Pass the provider's client without UseFunctionInvocation.",
+                "The client already invokes functions, which would bypass the journal. Pass the provider's client without UseFunctionInvocation.",
                 nameof(client)
             );
         }

@@ -82,14 +82,17 @@ public abstract partial class AgentContext
         if (questionId.StartsWith(Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"Ids that begin with '{Contracts.V1.InputRequired.EffectQuestion}' are those of effects in doubt: their answers decide what was done.",
+                $"Ids that begin with '{Contracts.V1.InputRequired.EffectQuestion}' are reserved for questions about effects in doubt. Use another id.",
                 nameof(questionId)
             );
         }
 
         if (questionId == Contracts.V1.InputRequired.MoreRunsQuestion)
         {
-            throw new ArgumentException($"'{questionId}' is the question whether the step may call more runs.", nameof(questionId));
+            throw new ArgumentException(
+                $"The id '{questionId}' is reserved for approving more child runs. Use another id.",
+                nameof(questionId)
+            );
         }
 
         return Questions.Ask<T>(questionId, question, openFor);
@@ -126,7 +129,10 @@ public abstract partial class AgentContext
         ArgumentNullException.ThrowIfNull(call);
         var probed = tool.Class == EffectClass.Probed || tool.VerifiedWithin is not null;
         return probed && probe is null
-            ? throw new ArgumentException($"Effect tool '{tool.Name}' is asked whether it happened: pass the probe.", nameof(probe))
+            ? throw new ArgumentException(
+                $"Effect tool '{tool.Name}' needs a probe that checks whether the effect happened. Pass one.",
+                nameof(probe)
+            )
             : Session.PerformAsync(Session.Intent(tool, args, decision), call, probe, notes: null);
     }
 
@@ -224,7 +230,7 @@ public abstract partial class AgentContext
         ArgumentNullException.ThrowIfNull(plan);
         if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
         {
-            throw new ArgumentException("The name of a called run is 1 to 100 visible characters of ASCII without spaces.", nameof(name));
+            throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
         }
 
         SessionIfAny?.Values.Calling(Digest.Of(name));
@@ -259,7 +265,7 @@ public abstract partial class AgentContext
         var calls =
             Calls
             ?? throw new InvalidOperationException(
-                $"Agent type '{AgentType}' cannot call runs here: votes wait for nothing, and what is registered as Inline runs inside a database transaction."
+                $"Agent type '{AgentType}' cannot start child runs here: a vote cannot wait, and an Inline agent runs inside a database transaction."
             );
         return Session.SuspendableAsync(() => calls.CallAsync(name, plan, cancellationToken));
     }
@@ -286,7 +292,7 @@ public abstract partial class AgentContext
     internal EffectSession Session =>
         SessionIfAny
         ?? throw new InvalidOperationException(
-            $"Agent type '{AgentType}' is registered as Inline: it runs inside a database transaction and touches nothing outside. Remove AgentOptions.Inline."
+            $"Agent type '{AgentType}' is registered as Inline: it runs inside a database transaction and cannot make external calls. Remove AgentOptions.Inline."
         );
 
     private static readonly IReadOnlyDictionary<string, JsonElement> NoAnswers = new Dictionary<string, JsonElement>(

@@ -14,7 +14,7 @@ internal static class MoreRuns
     public static InputRequiredException Question(string why) =>
         new(
             InputRequired.MoreRunsQuestion,
-            $"May the step call more runs? {why.TrimEnd('.')}. Say true to let it go on, false if it seems to go round in circles.",
+            $"May the step start more child runs? {why.TrimEnd('.')}. Answer true to allow them, or false if the step seems to be in a loop.",
             AgentJson.SchemaOf<bool>(),
             openFor: null
         )

@@ -238,7 +238,7 @@ internal sealed class EffectCalls(
         if (cancellationToken.IsCancellationRequested)
         {
             throw new OperationCanceledException(
-                "The attempt was stopped during the effect; its end is recorded.",
+                "The attempt was stopped during the effect. The call's outcome is recorded.",
                 error,
                 cancellationToken
             );

@@ -136,7 +136,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
             return null;
         }
 
-        return said.Result is not { } result ? "the call returns something: give it as result"
+        return said.Result is not { } result ? "the call returns a value, so the answer must include it as result"
             : typeof(T) == typeof(JsonElement) || AgentValue.TryRead<T>(result, "result", out _, out var wrong) ? null
             : wrong!.Message;
     }
@@ -150,8 +150,8 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         // A later call may have been refused for certain; what it was told says nothing of the one before.
         var (end, later) = called < known.CalledAt ? ("", $"It was called again at {known.CalledAt:u}{why}. ") : (why, "");
         return Text.Bounded(
-            $"{before}Did {intent.Tool.Id} happen{which}? It was called at {called:u} with key {intent.Key} and how that ended is not known{end}. {later}"
-                + "Look at the target, then answer happened, did-not-happen or compensate.",
+            $"{before}Did {intent.Tool.Id} happen{which}? It was called at {called:u} with key {intent.Key} and its outcome is unknown{end}. {later}"
+                + "Check the target system, then answer happened, did-not-happen or compensate.",
             2_000
         );
     }

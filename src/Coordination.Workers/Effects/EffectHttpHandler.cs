@@ -33,7 +33,10 @@ public sealed class EffectHttpHandler : DelegatingHandler
         if (scope.FailureOf(what) is { } before)
         {
             return before.Error is { } thrown
-                ? throw new HttpRequestException($"{what} has failed in this call; the effect decides about another one.", thrown)
+                ? throw new HttpRequestException(
+                    $"{what} already failed in this call and was not sent again: the effect controls retries.",
+                    thrown
+                )
                 : new HttpResponseMessage(before.Status) { RequestMessage = request, Content = ContentOf(before) };
         }
 

@@ -15,7 +15,7 @@ internal sealed class KeptValues(StepJournal journal, Suspension suspension)
     {
         if (string.IsNullOrWhiteSpace(name) || name.Length > MostName)
         {
-            throw new ArgumentException($"The name of a kept value is 1 to {MostName} characters.", nameof(name));
+            throw new ArgumentException($"The name of a recorded value must be 1 to {MostName} characters.", nameof(name));
         }
 
         var json = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);

@@ -25,7 +25,7 @@ internal static class StepRest
             // Longer from time to time: a target that asks for a second for ever is not called each second for ever.
             : (
                 TargetWishes.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
-                "what it calls has asked for a pause"
+                "a service that it calls asked it to retry later"
             );
         return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline) ? null : new Rest(now + wait, why);
     }

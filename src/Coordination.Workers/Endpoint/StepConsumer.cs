@@ -36,6 +36,6 @@ internal sealed class StepConsumer(AgentRegistration agent, StepIntake intake)
         context.TryGetPayload<T>(out var payload)
             ? payload
             : throw new InvalidOperationException(
-                $"The message came without {typeof(T).Name}: agents' endpoints need the pipeline of AddCoordination around them."
+                $"The message arrived without {typeof(T).Name}. An agent's endpoint must run in the pipeline that AddCoordination sets up."
             );
 }

@@ -131,7 +131,7 @@ internal sealed class AttemptRunner(
             var verdict = new Verdict(
                 FailureClass.Permanent,
                 ReasonCode.NonRetryable,
-                $"{claim.Crashes} workers vanished while they carried out this attempt; it may be what ends them."
+                $"{claim.Crashes} workers were lost while executing this attempt. The attempt may be crashing them."
             );
             return (StepExecutor.Fail(logger, agent, claim.Order, verdict, null), Task.CompletedTask);
         }
@@ -198,7 +198,7 @@ internal sealed class AttemptRunner(
         attempt.Stop(StopCause.Suspended);
     }
 
-    private const string Deaf = "The agent goes on although its cancellation token has fired; its worker has answered for it.";
+    private const string Deaf = "The agent ignored its cancellation token and is still running. Its worker ended the attempt.";
 
     /// <summary>False when the agent still runs the grace time after its token has fired.</summary>
     private async Task<bool> EndsInTimeAsync(Task execution, CancellationToken stopped)
@@ -247,7 +247,7 @@ internal sealed class AttemptRunner(
             {
                 // No repetition helps, and the run would wait for as long as this worker lives.
                 replaced = true;
-                var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The answer could not be stored.");
+                var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result could not be stored.");
                 answer = StepExecutor.Fail(logger, attempt.Agent, attempt.Claim.Order, verdict, exception);
                 message = answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref answer, attempt.Agent);
             }
@@ -345,7 +345,7 @@ internal sealed class AttemptRunner(
         catch (GuardFailedException fenced)
         {
             attempt.Stop(StopCause.LeaseLost);
-            throw new OperationCanceledException("The claim was taken over: stop.", fenced, attempt.Stopped);
+            throw new OperationCanceledException("Another worker took over the claim, so this attempt must stop.", fenced, attempt.Stopped);
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {

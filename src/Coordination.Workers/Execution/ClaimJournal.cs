@@ -110,7 +110,10 @@ internal sealed class ClaimJournal(
         if (attempt.IsLost)
         {
             attempt.Stop(StopCause.LeaseLost);
-            throw new OperationCanceledException("The claim may have been taken over: stop.", attempt.Stopped);
+            throw new OperationCanceledException(
+                "Another worker may have taken over the claim, so this attempt must stop.",
+                attempt.Stopped
+            );
         }
     }
 
@@ -150,10 +153,14 @@ internal sealed class ClaimJournal(
                         throw new StepHeld(stop);
                     case JournalStore.Fenced when await CertainlyAsync(() => journal.IsCancelledAsync(Claim, CancellationToken.None)):
                         attempt.Stop(StopCause.CancelRequested);
-                        throw new OperationCanceledException("The step is not wanted any more: stop.", guard, attempt.Stopped);
+                        throw new OperationCanceledException("The step was cancelled, so this attempt must stop.", guard, attempt.Stopped);
                     case JournalStore.Fenced:
                         attempt.Stop(StopCause.LeaseLost);
-                        throw new OperationCanceledException("The claim was taken over: stop.", guard, attempt.Stopped);
+                        throw new OperationCanceledException(
+                            "Another worker took over the claim, so this attempt must stop.",
+                            guard,
+                            attempt.Stopped
+                        );
                     case EffectStore.Guarded:
                         return AppendResult.Guarded;
                     case DecisionStore.Refused:

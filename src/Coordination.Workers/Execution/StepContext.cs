@@ -7,7 +7,7 @@ internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? 
     {
         if (percent is < 0 or > 100)
         {
-            throw new ArgumentOutOfRangeException(nameof(percent), percent, "Progress is 0 to 100, or null when unknown.");
+            throw new ArgumentOutOfRangeException(nameof(percent), percent, "Progress must be 0 to 100, or null when unknown.");
         }
 
         // The host refuses a message with a blank note.

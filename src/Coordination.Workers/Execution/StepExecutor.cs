@@ -219,7 +219,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         var answer = StepAnswer.Completed(order, output, effects?.Failures.Missing, effects?.Forgotten);
         // By the rules of whoever receives it: refused there, the run would wait for an answer that has been given.
         return BodyLimits.Check(answer.Message) is [var problem, ..]
-            ? throw new PermanentFailure($"The agent's answer would not be taken: {problem.Message}", ReasonCode.ContractInvalid)
+            ? throw new PermanentFailure($"The agent's result is not valid: {problem.Message}", ReasonCode.ContractInvalid)
             : answer.Light();
     }
 
@@ -260,7 +260,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             ? verdict with
             {
                 Reason = ReasonCode.InDoubt,
-                Detail = verdict.Detail ?? "An effect was cut off; whether it was done is not known.",
+                Detail = verdict.Detail ?? "An effect was interrupted, and its outcome is unknown.",
             }
             : verdict;
 
@@ -327,7 +327,11 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
 
         if (!string.Equals(order.AgentType, agent.Type, StringComparison.Ordinal))
         {
-            return new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, $"This is agent type '{agent.Type}'.");
+            return new Verdict(
+                FailureClass.Permanent,
+                ReasonCode.ContractInvalid,
+                $"The command is for another agent type, but was delivered to '{agent.Type}'."
+            );
         }
 
         if (order is VoteOrder && !agent.Votes)
@@ -335,7 +339,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             return new Verdict(
                 FailureClass.Permanent,
                 ReasonCode.NonRetryable,
-                $"Agent type '{agent.Type}' does not vote: let its class implement IVoter, or take it out of the electorate."
+                $"Agent type '{agent.Type}' cannot vote. Implement IVoter in its class, or remove it from the electorate."
             );
         }
 

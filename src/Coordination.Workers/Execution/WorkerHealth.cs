@@ -19,20 +19,20 @@ internal sealed class WorkerHealth(
             agent => agent.Type,
             object (agent) =>
                 $"{agent.Slots.Count - agent.Slots.Free} of {agent.Slots.Count} slots taken"
-                + (agent.Slots.Hanging > 0 ? $", {agent.Slots.Hanging} by agents that go on although they were told to stop" : ""),
+                + (agent.Slots.Hanging > 0 ? $", {agent.Slots.Hanging} by attempts that ignore cancellation" : ""),
             StringComparer.Ordinal
         );
         var hanging = agents.Where(agent => agent.Slots.Hanging > 0).ToList();
         var result = keeper.Failing switch
         {
             null when hanging.Find(agent => agent.Slots.Hanging >= agent.Slots.Count) is { } full => HealthCheckResult.Unhealthy(
-                $"Agent {full.Type} takes no work any more: all of its {full.Slots.Count} slots are held by attempts that go on although they were told to stop. "
-                    + "Restart the process, and let the agent heed its cancellation token.",
+                $"Agent {full.Type} cannot accept work: all of its {full.Slots.Count} slots are held by attempts that ignore cancellation. "
+                    + "Restart the process, and make the agent observe its cancellation token.",
                 null,
                 data
             ),
             null when hanging.Count > 0 => HealthCheckResult.Degraded(
-                $"Attempts go on although they were told to stop, and keep their slots: {string.Join(", ", hanging.Select(agent => $"{agent.Type} ({agent.Slots.Hanging})"))}.",
+                $"Some attempts ignore cancellation and still hold their slots: {string.Join(", ", hanging.Select(agent => $"{agent.Type} ({agent.Slots.Hanging})"))}.",
                 null,
                 data
             ),
@@ -43,7 +43,7 @@ internal sealed class WorkerHealth(
                 data
             ),
             { } time => HealthCheckResult.Unhealthy(
-                $"Leases could not be renewed for {time.TotalSeconds:0} s: running work is lost to other workers. Is the database reachable?",
+                $"Leases could not be renewed for {time.TotalSeconds:0} s: other workers can take over the running attempts. Is the database reachable?",
                 null,
                 data
             ),

@@ -80,7 +80,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         if (!Compensates)
         {
             throw new PermanentFailure(
-                $"Agent type '{context.AgentType}' cannot undo: its class does not implement ICompensatingAgent.",
+                $"Agent type '{context.AgentType}' cannot compensate: its class does not implement ICompensatingAgent.",
                 ReasonCode.NonRetryable
             );
         }

@@ -15,7 +15,7 @@ internal sealed partial class AgentRegistration
         if (!Name().IsMatch(type))
         {
             throw new ArgumentException(
-                $"The agent type '{type}' must be 1 to 64 of a-z 0-9 - (it names the queue 'agent-<type>').",
+                $"The agent type '{type}' must be 1 to 64 characters from a-z, 0-9 and '-' (it names the queue 'agent-<type>').",
                 nameof(type)
             );
         }
@@ -72,7 +72,7 @@ internal sealed partial class AgentRegistration
         )
         {
             throw new ArgumentException(
-                $"Agent '{type}': Tools must be up to {MostTools}, with names of 1 to {MostNameOfTool} characters.",
+                $"Agent '{type}': Tools must have at most {MostTools} entries, with names of 1 to {MostNameOfTool} characters.",
                 nameof(options)
             );
         }

@@ -26,7 +26,10 @@ internal static class Votes
         var request = order.Request;
         if (!string.Equals(request.Voter, agent.Type, StringComparison.Ordinal))
         {
-            throw new PermanentFailure($"This is voter '{agent.Type}'.", ReasonCode.ContractInvalid);
+            throw new PermanentFailure(
+                $"The request is for another voter, but was delivered to '{agent.Type}'.",
+                ReasonCode.ContractInvalid
+            );
         }
 
         var answer = await ((IVoter)services.GetRequiredService(agent.Class)).VoteAsync(
@@ -37,7 +40,7 @@ internal static class Votes
         return answer is null ? throw new PermanentFailure("The voter returned null.", ReasonCode.ContractInvalid)
             // A vote that breaks the contract would not arrive. Looked at here, where it can still be answered for.
             : ContractRules.Check(Of(agent, order, answer)) is [var problem, ..]
-                ? throw new PermanentFailure($"The voter's answer is no vote: {problem.Message}", ReasonCode.ContractInvalid)
+                ? throw new PermanentFailure($"The voter returned an invalid vote: {problem.Message}", ReasonCode.ContractInvalid)
             : answer;
     }
 
@@ -111,5 +114,5 @@ internal sealed class NoAgent : AgentAdapter
     ) => throw Refusal(context);
 
     private static PermanentFailure Refusal(AgentContext context) =>
-        new($"'{context.AgentType}' votes in ballots and carries out no steps: it was added with AddVoter.", ReasonCode.NonRetryable);
+        new($"'{context.AgentType}' was added with AddVoter, so it can vote but cannot execute steps.", ReasonCode.NonRetryable);
 }

@@ -44,7 +44,7 @@ internal static partial class WorkerLog
     [LoggerMessage(
         3004,
         LogLevel.Error,
-        "Step {StepId} of run {RunId}, attempt {Attempt} of agent {AgentType} broke off in the worker itself"
+        "Step {StepId} of run {RunId}, attempt {Attempt} of agent {AgentType} was aborted by an error in the worker itself"
     )]
     public static partial void AttemptBroken(
         this ILogger logger,
@@ -58,20 +58,24 @@ internal static partial class WorkerLog
     [LoggerMessage(
         3005,
         LogLevel.Warning,
-        "Agent {AgentType} goes on with step {StepId} of run {RunId} although its cancellation token has fired ({Cause}); it is answered for, and its place is lost until it ends or the process is restarted"
+        "Agent {AgentType} is still executing step {StepId} of run {RunId} although its cancellation token has fired ({Cause}); the worker has ended the attempt, but its slot stays occupied until the agent returns or the process is restarted"
     )]
     public static partial void AgentIgnoresToken(this ILogger logger, string agentType, string stepId, Guid runId, StopCause cause);
 
-    [LoggerMessage(3006, LogLevel.Warning, "The answer of step {StepId} of run {RunId} could not be stored; next try in {Milliseconds} ms")]
+    [LoggerMessage(3006, LogLevel.Warning, "The result of step {StepId} of run {RunId} could not be stored; retrying in {Milliseconds} ms")]
     public static partial void AnswerPostponed(this ILogger logger, Exception exception, string stepId, Guid runId, double milliseconds);
 
-    [LoggerMessage(3007, LogLevel.Information, "Agent {AgentType} hands step {StepId} of run {RunId} back: this process ends")]
+    [LoggerMessage(
+        3007,
+        LogLevel.Information,
+        "Agent {AgentType} releases step {StepId} of run {RunId} because this process is shutting down"
+    )]
     public static partial void HandedBack(this ILogger logger, string agentType, string stepId, Guid runId);
 
     [LoggerMessage(
         3008,
         LogLevel.Warning,
-        "Step {StepId} of run {RunId} could not be handed back; others take it over when its lease has run out"
+        "Step {StepId} of run {RunId} could not be released; another worker will take it over when its lease expires"
     )]
     public static partial void HandBackFailed(this ILogger logger, Exception exception, string stepId, Guid runId);
 
@@ -81,24 +85,24 @@ internal static partial class WorkerLog
     [LoggerMessage(
         3010,
         LogLevel.Warning,
-        "FENCED: agent {AgentType} lost its claim on step {StepId} of run {RunId} (epoch {Epoch}); its answer is refused, another worker carries on"
+        "FENCED: agent {AgentType} lost its claim on step {StepId} of run {RunId} (epoch {Epoch}); its result is discarded, and another worker continues the step"
     )]
     public static partial void Fenced(this ILogger logger, string agentType, string stepId, Guid runId, long epoch);
 
     [LoggerMessage(3011, LogLevel.Warning, "The leases of {Count} running attempts could not be renewed; trying again")]
     public static partial void RenewFailed(this ILogger logger, Exception exception, int count);
 
-    [LoggerMessage(3012, LogLevel.Warning, "Looking for claims of agent {AgentType} to take over failed; trying again")]
+    [LoggerMessage(3012, LogLevel.Warning, "Polling for claims of agent {AgentType} to take over failed; trying again")]
     public static partial void RecoveryFailed(this ILogger logger, Exception exception, string agentType);
 
     [LoggerMessage(
         3013,
         LogLevel.Information,
-        "Agent {AgentType} takes over step {StepId} of run {RunId} (epoch {Epoch}, {Crashes} workers vanished so far)"
+        "Agent {AgentType} takes over step {StepId} of run {RunId} (epoch {Epoch}, {Crashes} workers lost so far)"
     )]
     public static partial void TakenOver(this ILogger logger, string agentType, string stepId, Guid runId, long epoch, int crashes);
 
-    [LoggerMessage(3041, LogLevel.Error, "No agent of this process can work: {Fault}. It goes on by itself afterwards")]
+    [LoggerMessage(3041, LogLevel.Error, "No agent of this process can work: {Fault}. Work resumes automatically once that is fixed")]
     public static partial void CannotWork(this ILogger logger, string fault);
 
     [LoggerMessage(3014, LogLevel.Debug, "{Count} old claims were deleted")]
@@ -107,23 +111,31 @@ internal static partial class WorkerLog
     [LoggerMessage(3015, LogLevel.Warning, "Deleting old claims failed; trying again later")]
     public static partial void CleanFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(3016, LogLevel.Information, "{Count} claims left by the last process are available again")]
+    [LoggerMessage(3016, LogLevel.Information, "{Count} claims left by the previous process are available again")]
     public static partial void ReleasedAtStart(this ILogger logger, int count);
 
-    [LoggerMessage(3017, LogLevel.Warning, "The claims left by the last process could not be released; trying again")]
+    [LoggerMessage(3017, LogLevel.Warning, "The claims left by the previous process could not be released; trying again")]
     public static partial void ReleaseAtStartFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(3018, LogLevel.Information, "Stopping: {Count} attempts may finish within {Seconds} s, then they are handed back")]
+    [LoggerMessage(
+        3018,
+        LogLevel.Information,
+        "Stopping: {Count} attempts may finish within {Seconds} s, after which they are released to other workers"
+    )]
     public static partial void Stopping(this ILogger logger, int count, double seconds);
 
     [LoggerMessage(
         3019,
         LogLevel.Debug,
-        "Step {StepId} of run {RunId}, attempt {Attempt} of agent {AgentType} was ordered twice; the first order counts"
+        "Step {StepId} of run {RunId}, attempt {Attempt} of agent {AgentType} was dispatched twice; the duplicate command is ignored"
     )]
     public static partial void AlreadyClaimed(this ILogger logger, string agentType, string stepId, Guid runId, int attempt);
 
-    [LoggerMessage(3020, LogLevel.Debug, "Agent {AgentType} has no free slot for step {StepId} of run {RunId}; it is stored for anyone")]
+    [LoggerMessage(
+        3020,
+        LogLevel.Debug,
+        "Agent {AgentType} has no free slot for step {StepId} of run {RunId}; the attempt is queued for any worker"
+    )]
     public static partial void StoredForAnyone(this ILogger logger, string agentType, string stepId, Guid runId);
 
     [LoggerMessage(3021, LogLevel.Warning, "The agent types could not be announced; trying again")]
@@ -132,7 +144,7 @@ internal static partial class WorkerLog
     [LoggerMessage(
         3022,
         LogLevel.Warning,
-        "The journal of step {StepId} of run {RunId} could not be written; nothing goes on before it is, trying again in {Pause} ms"
+        "The journal of step {StepId} of run {RunId} could not be written; the step is blocked until the write succeeds, retrying in {Pause} ms"
     )]
     public static partial void JournalPostponed(this ILogger logger, Exception exception, string stepId, Guid runId, double pause);
 
@@ -166,14 +178,18 @@ internal static partial class WorkerLog
     [LoggerMessage(
         3025,
         LogLevel.Warning,
-        "Effect {Tool} ({Scope}) is in doubt: a person has to say whether it happened (question {QuestionId})"
+        "Effect {Tool} ({Scope}) is in doubt: a person must confirm whether it happened (question {QuestionId})"
     )]
     public static partial void EffectInDoubt(this ILogger logger, string tool, LoggedScope scope, string questionId);
 
     [LoggerMessage(3026, LogLevel.Information, "Effect {Tool} ({Scope}) succeeded after {Calls} calls (degraded)")]
     public static partial void EffectDegraded(this ILogger logger, string tool, LoggedScope scope, int calls);
 
-    [LoggerMessage(3027, LogLevel.Warning, "The retry budget of backend {Backend} could not be asked; nothing is retried until it can")]
+    [LoggerMessage(
+        3027,
+        LogLevel.Warning,
+        "The retry budget of backend {Backend} could not be read; no call is retried until it can be read"
+    )]
     public static partial void RetryBudgetUnknown(this ILogger logger, Exception exception, string backend);
 
     [LoggerMessage(
@@ -192,7 +208,7 @@ internal static partial class WorkerLog
         string incidentId
     );
 
-    [LoggerMessage(3029, LogLevel.Debug, "Effect {Tool} ({Scope}) was done before: its first result is returned without a call (replayed)")]
+    [LoggerMessage(3029, LogLevel.Debug, "Effect {Tool} ({Scope}) was replayed: its recorded result is returned without a new call")]
     public static partial void EffectReplayed(this ILogger logger, string tool, LoggedScope scope);
 
     [LoggerMessage(
@@ -209,16 +225,16 @@ internal static partial class WorkerLog
         string? definition
     );
 
-    [LoggerMessage(3031, LogLevel.Warning, "Whether running attempts are still wanted could not be asked; trying again")]
+    [LoggerMessage(3031, LogLevel.Warning, "The worker could not check its running attempts for cancellation; trying again")]
     public static partial void CancelWatchFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(3042, LogLevel.Information, "Agent {AgentType} rests with step {StepId} of run {RunId}, which {Note}")]
+    [LoggerMessage(3042, LogLevel.Information, "Agent {AgentType} suspended step {StepId} of run {RunId}, which {Note}")]
     public static partial void Resting(this ILogger logger, string agentType, string stepId, Guid runId, string note);
 
     [LoggerMessage(
         3043,
         LogLevel.Error,
-        "Effect {Tool} of step {StepId} of run {RunId} was done, and its result of {Bytes} bytes could not be stored: the journal has it without"
+        "Effect {Tool} of step {StepId} of run {RunId} succeeded, but its result of {Bytes} bytes could not be stored; the journal records the effect without a result"
     )]
     public static partial void ResultNotKept(this ILogger logger, Exception exception, string? tool, string stepId, Guid runId, int bytes);
 }

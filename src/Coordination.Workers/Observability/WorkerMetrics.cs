@@ -21,12 +21,12 @@ internal sealed class WorkerMetrics : IDisposable
     public WorkerMetrics()
     {
         steps = meter.CreateCounter<long>("coordination.worker.steps", "{attempt}", "Attempts that ended here, by agent type and outcome");
-        duration = meter.CreateDuration("coordination.worker.step.duration", "Time of an attempt from start to answer");
+        duration = meter.CreateDuration("coordination.worker.step.duration", "Duration of an attempt from its start to its result");
         active = meter.CreateUpDownCounter<long>("coordination.worker.active", "{attempt}", "Attempts running now");
         fenced = meter.CreateCounter<long>(
             "coordination.worker.fenced",
             "{attempt}",
-            "Attempts whose answer was refused because their claim was lost"
+            "Attempts whose result was discarded because their claim was lost"
         );
         recovered = meter.CreateCounter<long>(
             "coordination.worker.recovered",
@@ -36,13 +36,13 @@ internal sealed class WorkerMetrics : IDisposable
         effects = meter.CreateCounter<long>(
             "coordination.worker.effect.calls",
             "{call}",
-            "Ended calls of effects, reads and models, by tool, status and whether it was the first call"
+            "Finished calls of effects, reads and models, by tool, status and whether it was the first call"
         );
-        tokens = meter.CreateCounter<long>("coordination.worker.model.tokens", "{token}", "Tokens of models, by model and direction");
+        tokens = meter.CreateCounter<long>("coordination.worker.model.tokens", "{token}", "Model tokens, by model and direction");
         cost = meter.CreateCounter<double>(
             "coordination.worker.model.cost",
             "{dollar}",
-            "What models cost where a price is known, by model"
+            "Cost of model calls that have a known price, by model"
         );
         renewFailures = meter.CreateCounter<long>("coordination.worker.renew_failures", "{request}", "Lease renewals that failed");
     }

@@ -13,5 +13,5 @@ internal sealed record Rest(DateTimeOffset Until, string Why)
     /// <summary>The stop for whose end it waits.</summary>
     public FleetStop? HeldBy { get; init; }
 
-    public string Note => Text.Bounded(IsWoken ? $"waits for {Why}" : $"goes on at {Until:HH:mm:ss} UTC: {Why}", 500);
+    public string Note => Text.Bounded(IsWoken ? $"waits for {Why}" : $"resumes at {Until:HH:mm:ss} UTC: {Why}", 500);
 }

@@ -48,7 +48,7 @@ public static class WorkerServiceCollectionExtensions
             throw new ArgumentException(
                 typeof(TVoter).IsAbstract
                     ? $"{typeof(TVoter).FullName} must be a concrete class."
-                    : $"{typeof(TVoter).FullName} is an agent, too: add it with AddAgent, and it votes under its agent type.",
+                    : $"{typeof(TVoter).FullName} is also an agent. Add it with AddAgent; it then votes under its agent type.",
                 nameof(voter)
             );
         }
@@ -74,7 +74,10 @@ public static class WorkerServiceCollectionExtensions
     {
         if (services.Any(service => service.ImplementationInstance is AgentRegistration known && known.Type == agent.Type))
         {
-            throw new ArgumentException($"Agent type '{agent.Type}' was added before; give {typeof(T).Name} another name.", nameof(agent));
+            throw new ArgumentException(
+                $"Agent type '{agent.Type}' is already registered; give {typeof(T).Name} another name.",
+                nameof(agent)
+            );
         }
 
         services.AddWorkers();

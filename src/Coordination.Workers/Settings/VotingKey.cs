@@ -37,7 +37,10 @@ public sealed class VotingKey
         {
             return signer.KeySize == 256 && signer.SignData([1], HashAlgorithmName.SHA256).Length == 64
                 ? new VotingKey(signer)
-                : throw new ArgumentException($"A voting key has 256 bits (P-256), this one has {signer.KeySize}.", nameof(signer));
+                : throw new ArgumentException(
+                    $"A voting key must have 256 bits (P-256), but this one has {signer.KeySize}.",
+                    nameof(signer)
+                );
         }
         catch (CryptographicException error)
         {

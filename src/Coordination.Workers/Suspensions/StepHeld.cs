@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>A stop holds the step up: it goes on when that is over. Never seen by the run: it ends the attempt, not the step.</summary>
-internal sealed class StepHeld(FleetStop stop) : Exception($"The step is held by a stop that {stop.SetBy} has set.")
+internal sealed class StepHeld(FleetStop stop) : Exception($"The step is paused by a stop that {stop.SetBy} set.")
 {
     /// <summary>Should it not be woken, it looks for itself.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(30);

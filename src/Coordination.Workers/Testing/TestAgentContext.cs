@@ -129,7 +129,7 @@ public sealed class TestAgentContext : AgentContext
             {
                 return Task.FromException<RunInfo>(
                     allowed is null
-                        ? Suspension.Raise(MoreRuns.Question($"there are {called.Count} runs, where {MayCall} are allowed"))
+                        ? Suspension.Raise(MoreRuns.Question($"there are {called.Count} runs, and the limit is {MayCall}"))
                         : new RunFailure(name, Refused)
                 );
             }

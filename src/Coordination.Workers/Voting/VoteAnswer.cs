@@ -40,7 +40,7 @@ public sealed record VoteAnswer
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(option);
         return confidence is { } value && value is not (>= 0 and <= 1)
-            ? throw new ArgumentOutOfRangeException(nameof(confidence), confidence, "Confidence is 0 to 1, or null.")
+            ? throw new ArgumentOutOfRangeException(nameof(confidence), confidence, "Confidence must be 0 to 1, or null.")
             : new VoteAnswer(option, rationale) { Confidence = confidence, Evidence = evidence ?? [] };
     }
 

@@ -51,8 +51,7 @@ public sealed class An_installation_that_moves_to_teams : IAsyncDisposable
         var (day, night) = (await AgentsAsync(Part.Agents), await AgentsAsync(Part.Night));
         await database.SendQueuedAsync(seconds);
         await Eventually.Until(
-            async () =>
-                (await WarningAsync(host))?.StartsWith("All agents share what the host's users may do", StringComparison.Ordinal) is true,
+            async () => (await WarningAsync(host))?.StartsWith("All agents share the host's permissions", StringComparison.Ordinal) is true,
             Patience,
             "the page to warn",
             Cancel

@@ -25,7 +25,7 @@ public sealed class Runs_that_are_undone
         (
             await fleet.CountAsync(
                 "coord_v1_history",
-                $"event = 'undo-requested' AND detail LIKE '%run {top}%' AND detail LIKE '%had called it, and that run is undone%'"
+                $"event = 'undo-requested' AND detail LIKE '%run {top}%' AND detail LIKE '%started it, and that run is being compensated%'"
             )
         ).ShouldBe(1);
         (await fleet.CountAsync("coord_v1_history", "event = 'undo-ended'")).ShouldBe(2);

@@ -63,7 +63,7 @@ public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
             var operation = tab.Page.GetByTestId("operation-dialog");
             await operation.GetByRole(AriaRole.Checkbox, new LocatorGetByRoleOptions { Name = "As JSON" }).CheckAsync();
             await operation.GetByTestId("effect-result").FillAsync("5");
-            await Assertions.Expect(operation).ToContainTextAsync("It must be a text; you gave a whole number.");
+            await Assertions.Expect(operation).ToContainTextAsync("It must be a string; you gave a whole number.");
             await operation.GetByTestId("effect-result").FillAsync("\"seen in the ledger\"");
             await Assertions.Expect(operation).Not.ToContainTextAsync("It must be");
         }

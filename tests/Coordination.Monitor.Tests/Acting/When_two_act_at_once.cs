@@ -248,7 +248,7 @@ public abstract class When_two_act_at_once(bool postgres)
             .GetProperty("problems")[0]
             .GetProperty("message")
             .GetString()
-            .ShouldBe("It must be true or false; you gave a text.");
+            .ShouldBe("It must be true or false; you gave a string.");
     }
 
     private static async Task OneCountsAsync(ActingHost host, object request)

@@ -24,7 +24,7 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
 
         var refused = await Should.ThrowAsync<ArgumentException>(Host.Runs.AnswerAsync(run, "ask", Id, "true", "ana", Cancel));
 
-        refused.Message.ShouldContain("It must be true or false; you gave a text.");
+        refused.Message.ShouldContain("It must be true or false; you gave a string.");
         await Host.Runs.AnswerAsync(run, "ask", Id, true, "ana", Cancel);
         (await Host.Runs.WaitAsync(run, Patience, Cancel)).Status.ShouldBe("completed");
     }

@@ -111,7 +111,7 @@ public abstract class WorkContract
         detail
             .GetProperty("refusal")
             .EnumerateArray()
-            .ShouldContain(p => p.GetProperty("message").GetString()!.Contains("tier T3 needs 4"));
+            .ShouldContain(p => p.GetProperty("message").GetString()!.Contains("tier T3 needs at least 4"));
         detail.GetProperty("actions").GetArrayLength().ShouldBe(0);
     }
 

@@ -79,7 +79,7 @@ public sealed class A_row_that_is_loaded_on_SQLite
 
         var refusal = await Should.ThrowAsync<TimeoutException>(() => rows.RaiseAsync(next, id));
 
-        refusal.Message.ShouldContain($"row {id} within SqliteStoreOptions.LockTimeout");
+        refusal.Message.ShouldContain($"Row {id} could not be locked within SqliteStoreOptions.LockTimeout");
         Faults.IsDatabaseAway(refusal).ShouldBeTrue();
         await holder.DisposeAsync();
         await rows.RaiseAsync(next, id);

@@ -26,7 +26,7 @@ public sealed class BallotAuditTests
             var lines = Decided().Lines.ToArray();
             lines[i].Text = lines[i].Text.Replace("2026", "2025", StringComparison.Ordinal);
 
-            BallotAudit.Faults(lines).ShouldBe([$"line {i + 1}: the text or a line before it was changed: its hash is another."]);
+            BallotAudit.Faults(lines).ShouldBe([$"line {i + 1}: the hash does not match, so this line or an earlier one was changed."]);
         }
     }
 
@@ -64,7 +64,7 @@ public sealed class BallotAuditTests
         {
             BallotAudit
                 .Faults([.. ballot.Lines.Take(length)], ballot.State.RecordHash)
-                .ShouldContain($"the record ends with line {length}; the ballot's row knows of another last line.");
+                .ShouldContain($"the record ends with line {length}, but the ballot's row has the hash of a different last line.");
         }
         BallotAudit.Faults([], ballot.State.RecordHash).ShouldContain("the first line does not open a ballot.");
     }
@@ -93,11 +93,11 @@ public sealed class BallotAuditTests
     {
         BallotAudit
             .Faults(Decided().Changed(line => Seated(line, 2)))
-            .ShouldContain("line 1: such a ballot is not opened: electorate has 2 voters; tier T1 needs 3 at least.");
+            .ShouldContain("line 1: the rules would not have opened this ballot: electorate has 2 voters; tier T1 needs at least 3.");
         BallotAudit
             .Faults(Decided().Changed(line => Seated(line, 0)))
             .ShouldHaveSingleItem()
-            .ShouldStartWith("line 1: the rules cannot take it: ");
+            .ShouldStartWith("line 1: the rules cannot process it: ");
 
         var nothing = Decided().Lines.Select(line => line.Text.Replace("\"panels\":[]", "\"panels\":null", StringComparison.Ordinal));
         BallotAudit.Faults(Records.Chained(nothing)).ShouldBe(["line 1: cannot be read."]);
@@ -107,7 +107,7 @@ public sealed class BallotAuditTests
     public void A_ballot_of_other_rules_is_not_judged_by_these() =>
         BallotAudit
             .Faults(Decided().Changed(line => line.Opening is { } opening ? line with { Opening = opening with { Rules = 2 } } : line))
-            .ShouldBe(["line 1: the ballot was counted by version 2 of the rules; here is version 1."]);
+            .ShouldBe(["line 1: the ballot was counted by version 2 of the rules, but this build has version 1."]);
 
     [Fact]
     public void A_member_that_is_there_twice_is_found()
@@ -119,7 +119,7 @@ public sealed class BallotAuditTests
 
         BallotAudit
             .Faults(Records.Chained(texts))
-            .ShouldBe(["line 7: decision.option is there 2 times; the rules would have written it once."]);
+            .ShouldBe(["line 7: decision.option occurs 2 times; the rules would have written it once."]);
     }
 
     private static BallotRecord Seated(BallotRecord line, int seats) =>

@@ -53,7 +53,9 @@ public sealed class BallotForgedEndTests
 
         Faults(ballot.Record.Where(line => line.Answer is not { Person: "bob" }))
             .ShouldHaveSingleItem()
-            .ShouldStartWith("line 9: is 'decided'; the rules would have written nothing here: The time is not over before 2026-01-06");
+            .ShouldStartWith(
+                "line 9: is 'decided'; the rules would have written nothing here: The deadline is not reached until 2026-01-06"
+            );
         Faults(
                 ballot.Record.Select(line =>
                     line.Answer is { Person: "bob" } answer ? line with { Answer = answer with { Person = "ann" } } : line

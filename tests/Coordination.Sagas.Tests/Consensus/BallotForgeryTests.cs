@@ -17,7 +17,7 @@ public sealed class BallotForgeryTests
 
         Faults(ballot.Record.Select(line => line.Seq > 2 ? line with { At = early } : line))
             .ShouldBe([
-                "line 3: is 'closed'; the rules would have written nothing here: The time is not over before 2026-01-05T12:01:00.0000000+00:00.",
+                "line 3: is 'closed'; the rules would have written nothing here: The deadline is not reached until 2026-01-05T12:01:00.0000000+00:00.",
             ]);
     }
 
@@ -69,7 +69,7 @@ public sealed class BallotForgeryTests
         Faults(record.Where(line => line.Seq != 3)).ShouldContain("line 5: close.tally.review is 1; the rules would have written 0.");
         Faults(record.Where(line => line.Seq != 2))
             .ShouldHaveSingleItem()
-            .ShouldStartWith("line 5: is 'closed'; the rules would have written nothing here: The time is not over before");
+            .ShouldStartWith("line 5: is 'closed'; the rules would have written nothing here: The deadline is not reached until");
     }
 
     [Fact]

@@ -142,7 +142,7 @@ public sealed class BallotOpeningTests
     [Fact]
     public void A_ballot_that_lacks_voters_or_keys_is_refused()
     {
-        Refused(Ballots.Host(Ballots.Policy(), Ballots.Voters(2))).ShouldContain("has 2 voters; tier T1 needs 3 at least");
+        Refused(Ballots.Host(Ballots.Policy(), Ballots.Voters(2))).ShouldContain("has 2 voters; tier T1 needs at least 3");
         Refused(Ballots.Host(Ballots.Policy(), Ballots.Voters(5)), Ballots.Message with { Tier = "T2" })
             .ShouldContain("voter 'v0' has no public key; votes of tier T2 are signed");
         Refused(
@@ -174,7 +174,7 @@ public sealed class BallotOpeningTests
             .Select(problem => problem.Message)
             .ShouldBe([
                 "voters[1]: 'v9' is not defined at the host.",
-                "voters[2]: 'v0' is in the list already: one vote a principal.",
+                "voters[2]: 'v0' is already in the list; each voter has one vote.",
                 "voters[3]: 'v4' is the policy's arbiter.",
             ]);
         Refused(host, Ballots.Message with { Policy = "other" }).ShouldContain("'other' is not defined; the host has refund");
@@ -219,7 +219,7 @@ public sealed class BallotOpeningTests
 
         opening.ShouldBeNull();
         problems.Select(problem => problem.Path).ShouldBe(["voters", "domain"]);
-        problems[0].Message.ShouldContain("leave out 'fraud-desk'");
+        problems[0].Message.ShouldContain("must include 'fraud-desk'");
     }
 
     [Fact]

@@ -11,16 +11,16 @@ public sealed class PolicyCheckTests
     public static TheoryData<string, Func<BallotPolicy, BallotPolicy>, string> Faults =>
         new()
         {
-            { "name", p => p with { Name = "Refund!" }, "a name is 1 to 64 of a-z 0-9 -." },
-            { "version", p => p with { Version = 0 }, "a version is 1 or more." },
-            { "tier", p => p with { Tier = RiskTier.T0 }, "tier T0 needs no vote: take T1 to T3." },
-            { "domain", p => p with { Domain = "Pay ments" }, "domain 'Pay ments' must be 1 to 64 of a-z 0-9 -." },
+            { "name", p => p with { Name = "Refund!" }, "the name must be 1 to 64 characters from a-z, 0-9 and '-'." },
+            { "version", p => p with { Version = 0 }, "the version must be 1 or more." },
+            { "tier", p => p with { Tier = RiskTier.T0 }, "tier T0 needs no vote: use T1 to T3." },
+            { "domain", p => p with { Domain = "Pay ments" }, "domain 'Pay ments' must be 1 to 64 characters from a-z, 0-9 and '-'." },
             { "short", p => p with { Deadline = TimeSpan.FromMilliseconds(99) }, "must be from 100 ms to 30 days." },
             { "long", p => p with { Deadline = TimeSpan.FromDays(31) }, "must be from 100 ms to 30 days." },
             { "people", p => p with { PeopleDeadline = TimeSpan.Zero }, "people's deadline 00:00:00 must be from 1 s to 30 days." },
             { "debate", p => p with { DebateRounds = 3 }, "3 rounds of debate; 0 to 2 are allowed." },
             { "voter", p => p with { Voters = ["v0", "v1", "v2", "v9"] }, "voter 'v9' is not defined." },
-            { "twice", p => p with { Voters = ["v0", "v1", "v0", "v2"] }, "'v0' is in the electorate already" },
+            { "twice", p => p with { Voters = ["v0", "v1", "v0", "v2"] }, "'v0' is already in the electorate" },
             { "no arbiter", p => p with { OnSplit = Fallback.Arbiter }, "its arbiter '' is not defined." },
             { "unknown arbiter", p => p with { OnNoQuorum = Fallback.Arbiter, Arbiter = "v9" }, "its arbiter 'v9' is not defined." },
             {
@@ -28,9 +28,9 @@ public sealed class PolicyCheckTests
                 p => p with { OnSplit = Fallback.Arbiter, Arbiter = "v0", Voters = ["v0", "v1", "v2"] },
                 "its arbiter 'v0' is one of its voters."
             },
-            { "panels", p => p with { Panels = [5, 3] }, "sizes of panels must rise." },
-            { "empty panel", p => p with { Panels = [0, 3] }, "sizes of panels must rise." },
-            { "few", p => p with { Voters = ["v0", "v1"] }, "electorate has 2 voters; tier T1 needs 3 at least." },
+            { "panels", p => p with { Panels = [5, 3] }, "panel sizes must be in increasing order." },
+            { "empty panel", p => p with { Panels = [0, 3] }, "panel sizes must be in increasing order." },
+            { "few", p => p with { Voters = ["v0", "v1"] }, "electorate has 2 voters; tier T1 needs at least 3." },
             { "keys", p => p with { Tier = RiskTier.T2 }, "voter 'v0' has no public key; votes of tier T2 are signed." },
             { "families", p => p with { Rule = p.Rule with { Diversity = 6 } }, "has voters of 5 model families; the policy needs 6" },
             { "k", p => p with { Rule = p.Rule with { Kind = QuorumKind.KOfN, K = 6 } }, "policy.k is 6 and must be 1 to 5" },
@@ -42,7 +42,7 @@ public sealed class PolicyCheckTests
             {
                 "liars",
                 p => p with { Voters = ["v0", "v1", "v2"], Rule = p.Rule with { Kind = QuorumKind.Byzantine } },
-                "the byzantine rule needs 4"
+                "the byzantine rule needs at least 4"
             },
             { "floor", p => p with { Rule = p.Rule with { ConfidenceFloor = 1.1 } }, "policy.confidenceFloor is 1.1" },
             { "rho", p => p with { Rule = p.Rule with { Rho = double.NaN } }, "policy.rho is NaN" },
@@ -112,7 +112,7 @@ public sealed class PolicyCheckTests
 
         var faults = host.Faults();
 
-        faults.Count(f => f == "Voter 'V 0': a name is 1 to 64 of a-z 0-9 -.").ShouldBe(3);
+        faults.Count(f => f == "Voter 'V 0': the name must be 1 to 64 characters from a-z, 0-9 and '-'.").ShouldBe(3);
         faults.Count(f => f == "Voter 'V 0' is defined twice.").ShouldBe(2);
         faults
             .Count(f => f.StartsWith("Voter 'V 0': the public key must be an ECDSA P-256 key in PEM", StringComparison.Ordinal))

@@ -173,7 +173,7 @@ public abstract partial class HostedBallots
         await Eventually.Until(async () => (await host.RejectionsAsync(ballot)).Count == 1, Patience, "the ballot is refused");
         var (reason, problems) = (await host.RejectionsAsync(ballot))[0];
         reason.ShouldBe(ReasonCode.AdmissionDenied);
-        problems.ShouldContain("tier T3 needs 4");
+        problems.ShouldContain("tier T3 needs at least 4");
         problems.ShouldContain("no public key");
         (await host.FindAsync(ballot)).ShouldBeNull();
         host.Voters.Requests.ShouldBeEmpty();

@@ -295,7 +295,7 @@ public abstract partial class HostedRuns
         var undo = new CompensationPlan { AgentType = "newcomer" };
         var never = await host.SubmitAsync(Plans.Of(Plans.Undoable("a") with { Compensation = undo }));
         await Eventually.Until(async () => (await host.RejectionsAsync(never)).Count > 0, Patience, "it is refused");
-        (await host.RejectionsAsync(never))[0].Problems.ShouldContain("cannot undo anything");
+        (await host.RejectionsAsync(never))[0].Problems.ShouldContain("cannot compensate");
     }
 
     [Fact]

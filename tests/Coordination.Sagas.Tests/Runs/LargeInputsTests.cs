@@ -63,7 +63,7 @@ public sealed class LargeInputsTests
         run.Complete("a", reference);
 
         run.Last.OfType<RunAction.OpenBallot>().ShouldBeEmpty();
-        run.State["b"].Detail.ShouldBe("what is to be voted on is too large for a message: pass references instead");
+        run.State["b"].Detail.ShouldBe("the ballot's subject is too large for a message: pass references instead");
     }
 
     [Fact]

@@ -128,7 +128,7 @@ public sealed class PlanCheckTests
         var problem = Of(Step("a") with { AgentType = "refnud" }).Problems().ShouldHaveSingleItem();
 
         problem.Code.ShouldBe(ReasonCode.AdmissionDenied);
-        problem.Message.ShouldBe("there is no agent type 'refnud' (did you mean 'refund'?); known are mail, refund, worker");
+        problem.Message.ShouldBe("there is no agent type 'refnud' (did you mean 'refund'?); known types: mail, refund, worker");
     }
 
     [Fact]

@@ -293,7 +293,7 @@ public sealed class RunRulesTests
         run.Complete("a", "\"0123456789\"").Complete("b", "\"0123456789\"");
 
         run.State["b"].Reason.ShouldBe(ReasonCode.ContractInvalid);
-        run.State["b"].Detail!.ShouldStartWith("the output has 12 bytes; with it the run would keep 24 of at most 20");
+        run.State["b"].Detail!.ShouldStartWith("the output has 12 bytes; with it the run would store 24 of at most 20");
         run.State.Status.ShouldBe(RunStatus.Failed);
     }
 

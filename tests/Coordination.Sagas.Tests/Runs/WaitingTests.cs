@@ -54,12 +54,12 @@ public sealed class A_run_that_waits_for_an_answer
     public void Fails_with_the_reason_for_which_an_answer_was_parked()
     {
         var run = Waiting(AttemptPlace.Over);
-        run.Look = new AttemptLook(AttemptPlace.Over, Look, new ParkedAnswer(ReasonCode.ContractInvalid, "its answer is a dead letter"));
+        run.Look = new AttemptLook(AttemptPlace.Over, Look, new ParkedAnswer(ReasonCode.ContractInvalid, "its result is a dead letter"));
 
         run.LookAfter("a");
 
         (run.State.Status, run.State["a"].Reason, run.State["a"].Detail).ShouldBe(
-            (RunStatus.Failed, ReasonCode.ContractInvalid, "its answer is a dead letter")
+            (RunStatus.Failed, ReasonCode.ContractInvalid, "its result is a dead letter")
         );
     }
 

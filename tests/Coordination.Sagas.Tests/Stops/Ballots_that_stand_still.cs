@@ -36,7 +36,7 @@ public sealed class Ballots_that_stand_still
 
         var forged = ballot.Record.Select(line => line.Seq == 3 ? line with { StoodMs = 3_600_000 } : line);
 
-        BallotAudit.Faults(Records.Forged(forged)).ShouldContain(fault => fault.Contains("cannot have stood still"));
+        BallotAudit.Faults(Records.Forged(forged)).ShouldContain(fault => fault.Contains("cannot have been paused"));
     }
 
     [Fact]

@@ -9,14 +9,14 @@ public sealed class RegistrationTests
     public void An_agent_type_is_added_once() =>
         Should
             .Throw<ArgumentException>(() => new ServiceCollection().AddAgent<Good>("a").AddAgent<Good>("a"))
-            .Message.ShouldContain("added before");
+            .Message.ShouldContain("already registered");
 
     [Theory]
     [InlineData("Refund")]
     [InlineData("re fund")]
     [InlineData("")]
     public void A_name_that_cannot_be_a_queue_is_refused(string name) =>
-        Should.Throw<ArgumentException>(() => new ServiceCollection().AddAgent<Good>(name)).Message.ShouldContain("a-z 0-9");
+        Should.Throw<ArgumentException>(() => new ServiceCollection().AddAgent<Good>(name)).Message.ShouldContain("a-z, 0-9");
 
     [Fact]
     public void A_class_that_is_no_agent_is_refused() =>

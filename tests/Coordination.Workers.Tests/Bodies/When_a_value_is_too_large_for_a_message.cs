@@ -166,7 +166,7 @@ public sealed class When_a_value_is_too_large_for_a_message
 
         Should
             .Throw<BodyFault>(() => Read(Parsed($$"""{"{{BodyReference.Member}}":"me"}"""), changed))
-            .Message.ShouldBe("input: the member 'coordination:body' is reserved, and what is given there is no reference.");
+            .Message.ShouldBe("input: the member 'coordination:body' is reserved for references, and its value is not a valid reference.");
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class When_a_value_is_too_large_for_a_message
 
         Should
             .Throw<BodyFault>(() => Read(Parsed($"[{one},{one},{one}]"), Nothing))
-            .Message.ShouldBe("input: with what it takes from other steps it has 25,165,824 bytes; 16,777,216 are allowed.");
+            .Message.ShouldBe("input: including the outputs of other steps, it has 25,165,824 bytes; 16,777,216 are allowed.");
     }
 
     private static readonly Dictionary<string, byte[]> Nothing = [];

@@ -544,7 +544,7 @@ public abstract class ClaimContract : IAsyncLifetime
         }
 
         await node.StartAsync();
-        (await node.AnswerAsync<StepFailed>(order.RunId)).Detail!.ShouldContain("2 workers vanished");
+        (await node.AnswerAsync<StepFailed>(order.RunId)).Detail!.ShouldContain("2 workers were lost");
         node.Script.Calls.ShouldBeEmpty();
     }
 

@@ -377,9 +377,9 @@ public abstract partial class EffectContract
         }
 
         await ForceAsync(node, $"UPDATE {table} SET status = 'failed' WHERE seq = 2");
-        (await client.VerifyAsync(step.RunId)).Fault.ShouldBe("record 2 was changed, or one before it");
+        (await client.VerifyAsync(step.RunId)).Fault.ShouldBe("record 2 or an earlier record was changed");
         await ForceAsync(node, $"DELETE FROM {table} WHERE seq = 2");
-        (await client.VerifyAsync(step.RunId)).Fault.ShouldNotBeNull().ShouldContain("some are missing at the end");
+        (await client.VerifyAsync(step.RunId)).Fault.ShouldNotBeNull().ShouldContain("the last records are missing");
     }
 
     [Fact, Trait("req", "WAL-09"), Trait("run", "alone")]

@@ -144,7 +144,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         atOnce.ShouldBeTrue();
         Replayed().Select(line => line.Split(' ')[1]).ShouldBe(["stock@1", "refund@1"]);
 
-        IEnumerable<string> Replayed() => logged.Where(line => line.Contains("(replayed)", StringComparison.Ordinal));
+        IEnumerable<string> Replayed() => logged.Where(line => line.Contains("was replayed", StringComparison.Ordinal));
     }
 
     [Fact, Trait("req", "IDM-04")]

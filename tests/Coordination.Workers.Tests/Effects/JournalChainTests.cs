@@ -109,7 +109,7 @@ public sealed class A_journal_s_chain
                 {
                     var records = Journal(10);
                     records[at] = changes[change](records[at]);
-                    JournalChain.Fault(records).ShouldBe($"record {at + 1} was changed, or one before it");
+                    JournalChain.Fault(records).ShouldBe($"record {at + 1} or an earlier record was changed");
                 }
             );
     }

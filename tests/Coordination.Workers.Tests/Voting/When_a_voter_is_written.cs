@@ -55,7 +55,7 @@ public sealed class When_a_voter_is_written
     public void A_voter_has_a_name_no_agent_has() =>
         Should
             .Throw<ArgumentException>(() => new ServiceCollection().AddAgent<ScriptedAgent>("a").AddVoter<FraudDesk>("a"))
-            .Message.ShouldContain("added before");
+            .Message.ShouldContain("already registered");
 
     [Fact]
     public void A_key_that_cannot_sign_is_refused_at_once()
