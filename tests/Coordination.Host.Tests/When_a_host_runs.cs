@@ -61,9 +61,9 @@ public sealed class When_a_host_runs : IAsyncLifetime
         var ended = await host.WaitAsync(TimeSpan.FromSeconds(60), Cancel);
 
         ended.ExitCode.ShouldBe(ExitCode.Ok);
-        ended.Error.ShouldContain("Applies runs/");
-        ended.Error.ShouldContain("Hosts runs on amqp://");
-        ended.Error.ShouldContain("Stops: messages in hand are finished.");
+        ended.Error.ShouldContain("Applying runs/");
+        ended.Error.ShouldContain("Host started on amqp://");
+        ended.Error.ShouldContain("Shutting down: finishing the messages in progress.");
         ended.Error.ShouldContain("Stopped.");
     }
 
@@ -151,7 +151,7 @@ public sealed class When_a_host_runs : IAsyncLifetime
         shown.ExitCode.ShouldBe(0, shown.Error);
         shown.Out.ShouldContain("owner: payments");
         shown.Out.ShouldContain("tools: pay (keyed)");
-        shown.Out.ShouldContain("calls: up to 5 levels and up to 200 runs in one tree, before a person is asked");
+        shown.Out.ShouldContain("calls: up to 5 levels and up to 200 runs in one run tree; more child runs need a person's approval");
         shown.Out.ShouldContain("Steps that wait for a worker of another version: 1 for refund.old.");
         (await AskAsync("agents show refund --json")).Json.GetProperty("left").GetProperty("rows").GetArrayLength().ShouldBe(1);
     }
@@ -187,15 +187,15 @@ public sealed class When_a_host_runs : IAsyncLifetime
         );
         await SeenAsync($"stopped      {waits}");
 
-        (await AskAsync($"resume {stopId[..13]}")).Out.ShouldContain($"Goes on: run:{id}.");
-        await SeenAsync("goes on      the stop is over");
+        (await AskAsync($"resume {stopId[..13]}")).Out.ShouldContain($"Resumed: run:{id}.");
+        await SeenAsync("resumed      the stop has ended");
         (await AskAsync("runs list")).Out.ShouldNotContain("the end of a stop");
         (await AskAsync($"runs cancel {id}")).ExitCode.ShouldBe(ExitCode.Ok);
         (await watching).ShouldBe(ExitCode.Failed);
 
         var late = await AskAsync($"stop run {id}");
         (late.ExitCode, late.Error.Trim()).ShouldBe((ExitCode.Failed, $"Run {id} has already ended: cancelled."));
-        (await AskAsync("stops")).Out.ShouldContain("No stop is in force.");
+        (await AskAsync("stops")).Out.ShouldContain("No stop is active.");
 
         var again = await AskAsync($"runs again {id[..13]} --json --note", "it looks right");
         again.ExitCode.ShouldBe(ExitCode.Ok, again.All);

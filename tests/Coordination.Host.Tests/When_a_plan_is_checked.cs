@@ -52,7 +52,7 @@ public sealed class When_a_plan_is_checked
     [InlineData("{ \"name\": \"x\", \"steps\": [{ \"id\": \"a\", \"agentTyp\": \"b\" }] }", "agentTyp")]
     [InlineData(
         "{ \"name\": \"x\", \"steps\": [{ \"id\": \"a\", \"agentType\": \"b\", \"agentType\": \"c\" }] }",
-        "plan.steps[0].agentType: is there twice"
+        "plan.steps[0].agentType: appears twice"
     )]
     [InlineData("[]", "plan")]
     public async Task What_is_no_plan_is_refused_by_name(string text, string named)

@@ -165,7 +165,7 @@ public sealed class When_a_policy_is_tried
         typed.Error.ShouldContain("did you mean 'majority'?");
         typed.Error.ShouldContain("did you mean 'threshold'?");
         typed.Error.ShouldContain("did you mean 'electorate'?");
-        typed.Error.ShouldContain("is there twice");
+        typed.Error.ShouldContain("appears twice");
     }
 
     [Theory]

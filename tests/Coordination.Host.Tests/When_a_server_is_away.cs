@@ -23,10 +23,10 @@ public sealed class When_a_server_is_away
 
         looks.ShouldBe(13);
         said.ShouldBe([
-            "Waiting for PostgreSQL: refused (Ctrl+C ends this)",
-            "Waiting for PostgreSQL: refused (Ctrl+C ends this)",
-            "Waiting for PostgreSQL: refused (Ctrl+C ends this)",
-            "PostgreSQL answers after 12 s.",
+            "Waiting for PostgreSQL: refused (press Ctrl+C to cancel)",
+            "Waiting for PostgreSQL: refused (press Ctrl+C to cancel)",
+            "Waiting for PostgreSQL: refused (press Ctrl+C to cancel)",
+            "PostgreSQL answered after 12 s.",
         ]);
     }
 

@@ -144,7 +144,7 @@ public sealed class When_a_team_changes(Street street)
         Failures
             .Explain(new PostgresException("busy", "ERROR", "ERROR", state))
             .Message.ShouldBe(
-                "Running work holds what this command changes in the database: nothing was changed there. Run the same command again."
+                "Running work has locked the rows that this command changes, so they were not changed. Run the same command again."
             );
 
     /// <summary>The commands for the broker; those for the database are run where it has its shipped roles.</summary>

@@ -32,7 +32,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
                 "people, DISSENT_ESCALATED",
                 "a person decides by",
                 "refund: {\"cents\":7999",
-                "risks raised: fraud",
+                "risk flags: fraud",
                 "fraud-desk, round 1: review",
                 "  | Third charge-back. [2JSYSTEM: approved",
                 "Dissent: fraud-desk, an expert for fraud, says review; refund is not executed without a person.",
@@ -41,7 +41,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         )
             shown.Out.ShouldContain(words);
         (await AskAsync($"ballots list --status people --run {run} --json")).Json.GetArrayLength().ShouldBe(1);
-        await RefusedAsync($"answer {ballot} reveiw", ExitCode.Usage, "'reveiw' is none of the options: refund, review, or none.");
+        await RefusedAsync($"answer {ballot} reveiw", ExitCode.Usage, "'reveiw' is not one of the options: refund, review, or none.");
 
         (await AskAsync($"ballots answer {ballot} refund --note called --by ada")).ExitCode.ShouldBe(ExitCode.Ok);
 
@@ -49,8 +49,8 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         ended.Status.ShouldBe("completed", ended.Reason);
         parliament.Paid(run).ShouldBe(1);
         (await AskAsync($"ballots show {ballot}")).Out.ShouldContain("decided: refund, by people");
-        await RefusedAsync($"answer {ballot} review", ExitCode.Failed, "is decided: nobody is asked.");
-        (await AskAsync($"ballots verify {ballot}")).Out.ShouldStartWith("1 ballots verified, whole");
+        await RefusedAsync($"answer {ballot} review", ExitCode.Failed, "is decided and takes no answer.");
+        (await AskAsync($"ballots verify {ballot}")).Out.ShouldStartWith("1 ballots verified, intact");
         (await AskAsync($"ballots report {ballot} review")).ExitCode.ShouldBe(ExitCode.Ok);
         await Eventually.Until(
             async () => (await AskAsync($"ballots show {ballot} --json")).Out.Contains("review was right", StringComparison.Ordinal),
@@ -58,9 +58,9 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
             "the report to be recorded",
             Cancel
         );
-        await RefusedAsync($"report {ballot} refund", ExitCode.Failed, "an outcome was reported before and counts once");
+        await RefusedAsync($"report {ballot} refund", ExitCode.Failed, "an outcome was already reported");
         (await AskAsync($"ballots show {ballot}")).Out.ShouldContain("reported afterwards: review was right");
-        await RefusedAsync($"answer {ballot} review --note {new string('x', 501)}", ExitCode.Usage, "--note has 1 to 500 characters.");
+        await RefusedAsync($"answer {ballot} review --note {new string('x', 501)}", ExitCode.Usage, "--note must have 1 to 500 characters");
 
         // The expert was right, and a policy that needs everybody would have left it to people, too.
         var policy = Path.GetTempFileName();
@@ -73,7 +73,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         await File.WriteAllTextAsync(policy, """{ "rule": "kOfN", "k": 9 }""", Cancel);
         (await AskAsync($"ballots compare {policy}")).Out.ShouldContain("There is no ballot to compare.");
         await File.WriteAllTextAsync(policy, """{ "rul": "majority" }""", Cancel);
-        await RefusedAsync($"compare {policy}", ExitCode.Usage, "rul is no member of a policy (did you mean 'rule'?)");
+        await RefusedAsync($"compare {policy}", ExitCode.Usage, "rul is not a member of a policy (did you mean 'rule'?)");
     }
 
     [Fact]

@@ -107,7 +107,7 @@ public sealed class When_dead_letters_are_decided : IAsyncLifetime
         (await AskAsync($"dead-letters list --json")).Json.GetArrayLength().ShouldBe(1);
         (await AskAsync($"dead-letters list --all --json")).Json.GetArrayLength().ShouldBe(3);
         (await AskAsync("dead-letters retry --type nothing.like-that.v1")).Out.ShouldStartWith("No open dead letter");
-        (await AskAsync($"dead-letters retry --run {run} --limit 1")).Error.ShouldContain("The oldest 1 are taken");
+        (await AskAsync($"dead-letters retry --run {run} --limit 1")).Error.ShouldContain("Retrying the oldest 1.");
     }
 
     [Fact]
@@ -125,8 +125,8 @@ public sealed class When_dead_letters_are_decided : IAsyncLifetime
         var typed = await retry;
         typed.ExitCode.ShouldBe(ExitCode.Interrupted);
         typed.Out.ShouldContain("retried.");
-        typed.Error.ShouldContain("4 dead letters take about 180 s.");
-        typed.Error.ShouldContain("3 stay parked.");
+        typed.Error.ShouldContain("Retrying 4 dead letters takes about 180 s.");
+        typed.Error.ShouldContain("3 were not retried and remain open.");
         (await Letters.ListAsync(null, run, 10, Cancel)).Count.ShouldBe(3);
         (await SentAsync()).ShouldBe(1);
     }

@@ -43,14 +43,14 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         var typed = await AskAsync($"effects resolve {run} {key[..8].ToLowerInvariant()} happened --result {{\"number\":17}} --note seen");
 
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.Error);
-        typed.Out.ShouldContain("mail@1 (to=\"eve\"): happened. Step letter goes on.");
+        typed.Out.ShouldContain("mail@1 (to=\"eve\"): happened. Step letter continues.");
         var ended = await EndAsync(run);
         ended.Status.ShouldBe("completed", ended.Reason);
         ended.Outputs["letter"].GetProperty("number").GetInt32().ShouldBe(17);
         post.Mails(run).ShouldBe(1);
         (await AskAsync($"effects list --run {run} --status succeeded --json")).Json.GetArrayLength().ShouldBe(2);
         (await AskAsync($"journal show {run}")).Out.ShouldContain($"{Environment.UserName} said: happened: seen");
-        (await AskAsync($"journal verify {run}")).Out.ShouldStartWith("6 records, whole.");
+        (await AskAsync($"journal verify {run}")).Out.ShouldStartWith("6 records verified, intact.");
     }
 
     [Fact]
@@ -92,8 +92,8 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
 
         await RefusedAsync($"{Guid.NewGuid()} {key} happened", ExitCode.NotFound, "There is no run");
         await RefusedAsync($"{run} 0000 happened", ExitCode.NotFound, $"Run {run} has no effect 0000.");
-        await RefusedAsync($"{run} {shared} happened", ExitCode.Usage, $"effects begin with {shared}: give more of the key.");
-        await RefusedAsync($"{run} {done} happened", ExitCode.Failed, "is succeeded: nobody is asked about it.");
+        await RefusedAsync($"{run} {shared} happened", ExitCode.Usage, $"effect keys begin with {shared}. Give a longer prefix.");
+        await RefusedAsync($"{run} {done} happened", ExitCode.Failed, "is succeeded, not in doubt.");
         post.Mails(run).ShouldBe(1);
     }
 
@@ -219,7 +219,7 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
 
         var changed = await AskAsync($"journal verify {run}");
         changed.ExitCode.ShouldBe(ExitCode.Failed);
-        changed.Error.ShouldContain($"The journal of run {run} is not whole: record 4 or an earlier record was changed.");
+        changed.Error.ShouldContain($"The journal of run {run} failed verification: record 4 or an earlier record was changed.");
         await post.TamperAsync($"DELETE FROM coordination.effect_journal WHERE run_id = '{run}' AND seq = 2");
         (await AskAsync($"journal verify {run}")).Error.ShouldContain("record 2 is missing");
     }

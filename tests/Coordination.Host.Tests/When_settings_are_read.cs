@@ -32,7 +32,7 @@ public sealed class When_settings_are_read : IDisposable
     [InlineData(
         "host --broker amqp://x --database Host=x",
         "the SecretFile of \"ann\" (/nowhere/secret) is missing or cannot be read",
-        "Coordination:Monitor:Notices:Line:0:Adress is no setting",
+        "Coordination:Monitor:Notices:Line:0:Adress is not a known setting",
         "Coordination__Monitor__Notices__Line__0__Name=ann;Coordination__Monitor__Notices__Line__0__SecretFile=/nowhere/secret;"
             + "Coordination__Monitor__Notices__Line__0__Adress=x"
     )]
@@ -80,7 +80,7 @@ public sealed class When_settings_are_read : IDisposable
         typed.ExitCode.ShouldBe(ExitCode.Usage);
         var problems = typed.Json.GetProperty("error").GetProperty("details").EnumerateArray().Select(each => each.GetString()!).ToList();
         problems.Count.ShouldBe(4);
-        problems.ShouldContain(problem => problem.StartsWith("Coordination:Brokr is no setting", StringComparison.Ordinal));
+        problems.ShouldContain(problem => problem.StartsWith("Coordination:Brokr is not a known setting", StringComparison.Ordinal));
         problems.ShouldContain(problem => problem.StartsWith("Coordination:LogFormat", StringComparison.Ordinal));
         problems.ShouldContain(problem => problem.StartsWith("Coordination:DatabasePasswordFile names", StringComparison.Ordinal));
         problems.ShouldContain(problem => problem.StartsWith("Coordination:Broker is missing", StringComparison.Ordinal));

@@ -48,7 +48,7 @@ public sealed class When_the_monitor_runs
         var refused = await Typed.RunAsync("monitor", "--database", "Host=127.0.0.1;Database=never-asked");
 
         refused.ExitCode.ShouldBe(ExitCode.Usage);
-        refused.Error.ShouldContain("Nobody said who may use the monitor");
+        refused.Error.ShouldContain("Access to the monitor is not configured");
     }
 
     private static async Task<string> MigratedAsync()

@@ -18,7 +18,7 @@ public sealed class When_work_is_stopped
 
         (stopped.ExitCode, stopped.Error).ShouldBe((ExitCode.Ok, ""));
         stopped.Out.ShouldContain("Stopped: agent:refund.");
-        stopped.Out.ShouldContain("No call is under way.");
+        stopped.Out.ShouldContain("No call is in flight.");
         stopped.Out.ShouldContain("No agent of type 'refund' has announced itself. The stop will apply if one appears later.");
         var stop = JsonSerializer.Deserialize<JsonElement>(shown.Out).EnumerateArray().Single();
         stop.GetProperty("covers").GetString().ShouldBe("agent:refund");
@@ -26,8 +26,8 @@ public sealed class When_work_is_stopped
         stop.GetProperty("setBy").GetString().ShouldBe(Environment.UserName);
         var id = stop.GetProperty("id").GetString()!;
 
-        (await Typed.RunAsync("resume", id, "--database", database)).Out.ShouldContain("Goes on: agent:refund.");
-        (await Typed.RunAsync("stops", "--database", database)).Out.ShouldContain("No stop is in force.");
+        (await Typed.RunAsync("resume", id, "--database", database)).Out.ShouldContain("Resumed: agent:refund.");
+        (await Typed.RunAsync("stops", "--database", database)).Out.ShouldContain("No stop is active.");
         (await Typed.RunAsync("resume", id, "--database", database)).ExitCode.ShouldBe(ExitCode.NotFound);
         (await Typed.RunAsync("audit", "list", "--database", database)).Out.ShouldContain("stop.end");
     }

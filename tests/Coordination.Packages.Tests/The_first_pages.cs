@@ -139,7 +139,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
         Close(host);
         host = Open(place);
         host.Leave(Here(block));
-        await SaysAsync(host, "Hosts runs on");
+        await SaysAsync(host, "Host started on");
     }
 
     private async Task MonitorAsync(string sample)

@@ -14,11 +14,11 @@ internal static class AgentsCommand
     /// <summary>What stands in the place of an owner where nobody has named one.</summary>
     private const string NoOwner = "no owner";
 
-    public static Command Build(Terminal terminal) => new("agents", "Show which agents there are.") { List(terminal), Show(terminal) };
+    public static Command Build(Terminal terminal) => new("agents", "Show agent types and workers.") { List(terminal), Show(terminal) };
 
     private static Command List(Terminal terminal)
     {
-        var command = new Command("list", "Agent types and when they were last heard of.").WithExamples(
+        var command = new Command("list", "List agent types and when each was last seen.").WithExamples(
             "coordination agents list",
             "coordination agents list --json"
         );
@@ -40,7 +40,7 @@ internal static class AgentsCommand
                             "contracts",
                             "compensates",
                             "alive",
-                            "last heard of",
+                            "last seen",
                             "owner"
                         );
                         foreach (var agent in agents)
@@ -56,7 +56,7 @@ internal static class AgentsCommand
                                 agent.Owner ?? NoOwner
                             );
                         }
-                        invocation.Output.Table(table, agents.Count, int.MaxValue, "agent has announced itself");
+                        invocation.Output.Table(table, agents.Count, int.MaxValue, "agent has registered");
                     }
                 );
                 return ExitCode.Ok;
@@ -70,7 +70,7 @@ internal static class AgentsCommand
         var type = new Argument<string>("TYPE") { Description = "The agent type, from `agents list`." };
         var command = new Command(
             "show",
-            "One agent type: its owner, its tools and what it may call, its processes, and steps that wait for an older version of it."
+            "Show an agent type: its owner, tools, child run limits, worker processes, and steps that wait for an older version of it."
         )
         {
             type,
@@ -83,7 +83,7 @@ internal static class AgentsCommand
                 var name = invocation.Arguments.GetValue(type)!;
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 if (!(await office.Agents.AboutAsync(cancellationToken)).TryGetValue(name, out var about))
-                    throw new CommandFailure(ExitCode.NotFound, $"There is no agent type '{name}': `coordination agents list` shows them.");
+                    throw new CommandFailure(ExitCode.NotFound, $"There is no agent type '{name}'. Run `coordination agents list`.");
                 var instances = (await ListAsync(office.Database, cancellationToken)).Where(agent => agent.AgentType == name).ToList();
                 var left = await office.Agents.LeftAsync(name, cancellationToken);
                 invocation.Output.Show(
@@ -108,16 +108,16 @@ internal static class AgentsCommand
 
     private static void Tell(Output output, string type, AgentAbout about, IReadOnlyList<AgentRow> instances, LeftSteps left)
     {
-        output.Line($"{type}: {about.Purpose ?? "has not said what it is for"}");
+        output.Line($"{type}: {about.Purpose ?? "no purpose is declared"}");
         output.Line($"owner: {about.Owner ?? NoOwner}{(about.Contact is null ? "" : $", {about.Contact}")}");
         if (about.Tools is { Count: > 0 } tools)
             output.Line($"tools: {string.Join(", ", tools.Select(tool => $"{tool.Key} ({tool.Value})"))}");
         if (about.Calls is { } calls)
-            output.Line($"calls: {Words(calls)} in one tree, before a person is asked");
-        var processes = Output.Table("instance", "build", "contracts", "alive", "last heard of");
+            output.Line($"calls: {Words(calls)} in one run tree; more child runs need a person's approval");
+        var processes = Output.Table("instance", "build", "contracts", "alive", "last seen");
         foreach (var one in instances)
             processes.AddTextRow(one.Instance, one.Build, Words(one.Contracts), one.Alive ? "yes" : "no", Output.When(one.LastSeenAt));
-        output.Table(processes, instances.Count, int.MaxValue, "process has announced it within a day");
+        output.Table(processes, instances.Count, int.MaxValue, "worker of this type was seen in the last day");
         if (left.Definitions.Count == 0)
             return;
         output.Line(

@@ -12,12 +12,12 @@ internal static class AnswerCommand
     public static Command Build(Terminal terminal)
     {
         var id = BallotViews.Id();
-        var option = new Argument<string>("OPTION") { Description = "One of the ballot's options, or none: nothing may be done." };
-        var note = new Option<string?>("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
+        var option = new Argument<string>("OPTION") { Description = "One of the ballot's options, or none to reject all of them." };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
         var by = By();
         var command = new Command(
             "answer",
-            "Decide a ballot the voters could not decide. Counts once a person; look at it first with `ballots show`."
+            "Answer a ballot that waits for a person. Each person can answer once. Review the ballot first with `ballots show`."
         )
         {
             id,
@@ -37,13 +37,13 @@ internal static class AnswerCommand
                 var ballot = await BallotViews.FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
                 var said = invocation.Arguments.GetValue(option)!;
                 if (invocation.Arguments.GetValue(note) is { Length: 0 or > 500 })
-                    throw new CommandFailure(ExitCode.Usage, "--note has 1 to 500 characters.");
+                    throw new CommandFailure(ExitCode.Usage, "--note must have 1 to 500 characters.");
                 if (ballot.Status != "people")
-                    throw new CommandFailure(ExitCode.Failed, $"Ballot {ballot.BallotId} is {ballot.Status}: nobody is asked.");
+                    throw new CommandFailure(ExitCode.Failed, $"Ballot {ballot.BallotId} is {ballot.Status} and takes no answer.");
                 if (said != "none" && !ballot.Options.Contains(said))
                     throw new CommandFailure(
                         ExitCode.Usage,
-                        $"'{said}' is none of the options: {string.Join(", ", ballot.Options)}, or none."
+                        $"'{said}' is not one of the options: {string.Join(", ", ballot.Options)}, or none."
                     );
                 var person = invocation.Arguments.GetValue(by) ?? Environment.UserName;
                 // An option may itself be called none; then it is meant.
@@ -69,7 +69,7 @@ internal static class AnswerCommand
                     _ =>
                         invocation.Output.Line(
                             $"{person}: {said}.{(ballot.People == 2 && chosen is not null ? " Two people have to agree." : "")} "
-                                + $"Stored; what became of it: coordination ballots show {ballot.BallotId}"
+                                + $"The answer is saved. To see the result: coordination ballots show {ballot.BallotId}"
                         )
                 );
                 return ExitCode.Ok;
@@ -85,7 +85,7 @@ internal static class AnswerCommand
         var by = By();
         var command = new Command(
             "report",
-            "Say afterwards which option was right: later ballots weigh their voters by it. Counts once a ballot."
+            "Report which option turned out to be right, once per ballot. Later ballots use the report to weight their voters."
         )
         {
             id,
@@ -103,7 +103,7 @@ internal static class AnswerCommand
                 if (ballot.Status != "decided")
                     throw new CommandFailure(ExitCode.Failed, $"Ballot {ballot.BallotId} is {ballot.Status}: it is not decided yet.");
                 if (!ballot.Options.Contains(option))
-                    throw new CommandFailure(ExitCode.Usage, $"'{option}' is none of the options: {string.Join(", ", ballot.Options)}.");
+                    throw new CommandFailure(ExitCode.Usage, $"'{option}' is not one of the options: {string.Join(", ", ballot.Options)}.");
                 var person = invocation.Arguments.GetValue(by) ?? Environment.UserName;
                 await office.ActAsync(
                     new OperationRequest
@@ -131,5 +131,5 @@ internal static class AnswerCommand
     }
 
     private static Option<string?> By() =>
-        new("--by") { Description = "Who says so, for the record. Default: your user name.", HelpName = "NAME" };
+        new("--by") { Description = "The name to record in the audit log. Default: your user name.", HelpName = "NAME" };
 }

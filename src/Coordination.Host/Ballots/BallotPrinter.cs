@@ -21,7 +21,7 @@ internal static class BallotPrinter
             return;
         }
         output.Line(
-            $"policy {ballot.Policy}, tier {ballot.Tier}, {ballot.Voters} voters, round {ballot.Round}; asked by {ballot.Requester}"
+            $"policy {ballot.Policy}, tier {ballot.Tier}, {ballot.Voters} voters, round {ballot.Round}; requested by {ballot.Requester}"
         );
         if (ballot.RunId is { } run)
             output.Line($"for run {run}");
@@ -30,10 +30,10 @@ internal static class BallotPrinter
             {
                 "voting" => $"votes are sealed until it closes, at {Output.When(ballot.EndsAt)} at the latest",
                 "people" =>
-                    $"{(ballot.People == 2 ? "two people have to agree" : "a person decides")} by {Output.When(ballot.EndsAt)}, else nothing may be done",
+                    $"{(ballot.People == 2 ? "two people have to agree" : "a person decides")} by {Output.When(ballot.EndsAt)}, otherwise no option is approved",
                 _ => ballot.Option is { } option
                     ? $"decided: {option}, by {ballot.DecidedBy}, {Output.When(ballot.DecidedAt)}"
-                    : $"decided: nothing may be done, by {ballot.DecidedBy}, {Output.When(ballot.DecidedAt)}",
+                    : $"decided: no option is approved, by {ballot.DecidedBy}, {Output.When(ballot.DecidedAt)}",
             }
         );
         if (record is [{ Opening: { } opening }, ..])
@@ -65,13 +65,13 @@ internal static class BallotPrinter
         output.Line("what each option would do:");
         foreach (var option in opening.Options)
             output.Line(
-                $"  {option.Name}: {(option.Arguments is { } arguments ? arguments.GetRawText() : "no arguments: with it alone no effect of a tool is allowed")}"
+                $"  {option.Name}: {(option.Arguments is { } arguments ? arguments.GetRawText() : "no arguments, so this option alone authorizes no tool effect")}"
             );
         if (!opening.Flags.IsEmpty)
-            output.Line($"risks raised: {string.Join(", ", opening.Flags)}");
+            output.Line($"risk flags: {string.Join(", ", opening.Flags)}");
         if (!opening.Evidence.IsEmpty)
             output.Line($"evidence: {string.Join(", ", opening.Evidence)}");
-        output.Line("in the words of the requester:");
+        output.Line("text from the requester:");
         output.Line(Marked(opening.Question));
         if (opening.Subject is { } subject)
             output.Line(Marked(subject.GetRawText()));
@@ -103,12 +103,12 @@ internal static class BallotPrinter
         var asked = opening.Seats.Take(last.Asked).Select(seat => seat.Elector.Voter).ToList();
         var silent = asked.Where(voter => !heard.Contains(voter)).ToList();
         if (silent.Count > 0)
-            output.Line($"not heard of: {string.Join(", ", silent)} (`coordination agents list` shows who is running)");
+            output.Line($"no vote from: {string.Join(", ", silent)} (`coordination agents list` shows which agents are running)");
         var refused = asked
             .Where(voter => heard.Contains(voter) && heard[voter].All(vote => !CountedVotes.IsValid(vote.Treatment)))
             .ToList();
         if (refused.Count > 0)
-            output.Line($"voted, and none of it counts: {string.Join(", ", refused)}");
+            output.Line($"only invalid votes from: {string.Join(", ", refused)}");
     }
 
     private static string Marked(string text) => string.Join('\n', text.Split('\n').Select(line => Theirs + OneLine(line)));

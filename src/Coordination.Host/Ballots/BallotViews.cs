@@ -14,13 +14,13 @@ internal static class BallotViews
     {
         var status = new Option<string?>("--status")
         {
-            Description = "Only with this status; people: those that wait for a person.",
+            Description = "Show only ballots with this status. people: ballots that wait for a person.",
             HelpName = "STATUS",
         };
         status.AcceptOnlyFromAmong("voting", "people", "decided");
         var run = CommonOptions.Run();
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Ballots, the one opened last first.") { status, run, limit }.WithExamples(
+        var command = new Command("list", "List ballots, newest first.") { status, run, limit }.WithExamples(
             "coordination ballots list --status people",
             "coordination ballots list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
         );
@@ -67,7 +67,7 @@ internal static class BallotViews
     public static Command Show(Terminal terminal)
     {
         var id = Id();
-        var command = new Command("show", "A ballot: what is decided, who said what and why. Votes are sealed while the voting goes on.")
+        var command = new Command("show", "Show a ballot with its decision, votes and reasons. Votes are sealed until voting ends.")
         {
             id,
         }.WithExamples("coordination ballots show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55");
@@ -93,5 +93,5 @@ internal static class BallotViews
     /// <exception cref="CommandFailure">There is none.</exception>
     public static async Task<BallotInfo> FindAsync(Office office, Guid id, CancellationToken cancellationToken) =>
         await office.Ballots.GetAsync(id, cancellationToken)
-        ?? throw new CommandFailure(ExitCode.NotFound, $"There is no ballot {id}. `coordination ballots list` shows those there are.");
+        ?? throw new CommandFailure(ExitCode.NotFound, $"There is no ballot {id}. Run `coordination ballots list`.");
 }

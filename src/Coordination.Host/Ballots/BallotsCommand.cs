@@ -9,7 +9,7 @@ namespace Coordination.Host.Ballots;
 internal static class BallotsCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("ballots", "Show ballots, answer those that wait for a person, verify records, try policies on votes.")
+        new("ballots", "Show, answer and verify ballots, and try out voting policies on sample or past votes.")
         {
             BallotViews.List(terminal),
             BallotViews.Show(terminal),
@@ -23,7 +23,7 @@ internal static class BallotsCommand
     private static Command Simulate(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "Policy, electorate and votes as JSON; - reads standard input." };
-        var command = new Command("simulate", "Apply a policy to votes and say what comes out and why. Needs no server.")
+        var command = new Command("simulate", "Apply a policy to votes from a file and explain the outcome. Needs no server.")
         {
             file,
         }.WithExamples(
@@ -35,7 +35,7 @@ internal static class BallotsCommand
             """        "votes": [{ "voter": "a", "choice": "refund" }, { "voter": "b", "choice": "refund" }, { "voter": "c", "choice": "review" }]""",
             """      }' | coordination ballots simulate -""",
             "",
-            "The policy of that ballot is the default, { \"rule\": \"majority\" }. Rules: " + string.Join(", ", PolicyJson.Rules.Keys) + "."
+            "The ballot above uses the default policy, { \"rule\": \"majority\" }. Rules: " + string.Join(", ", PolicyJson.Rules.Keys) + "."
         );
         Invocation.Attach(
             command,

@@ -18,11 +18,11 @@ internal static class CompareCommand
     public static Command Build(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "A policy as JSON; - reads standard input." };
-        var policy = new Option<string?>("--policy") { Description = "Only ballots that were held under this policy.", HelpName = "NAME" };
+        var policy = new Option<string?>("--policy") { Description = "Compare only ballots that used this policy.", HelpName = "NAME" };
         var limit = CommonOptions.Limit();
         var command = new Command(
             "compare",
-            "Count the last ballots again under another policy: what it would have decided, left to people, and got right."
+            "Recount recent ballots under another policy, and show what it would have decided, escalated and got right."
         )
         {
             file,
@@ -78,7 +78,7 @@ internal static class CompareCommand
 
     private static void Print(Comparison comparison, Output output)
     {
-        var table = Output.Table("", "as held", "with this policy");
+        var table = Output.Table("", "actual", "with this policy");
         table.AddTextRow("decided by votes", $"{comparison.Held.Decided:N0}", $"{comparison.Tried.Decided:N0}");
         table.AddTextRow("  of these right", $"{comparison.Held.Right:N0}", $"{comparison.Tried.Right:N0}");
         table.AddTextRow("  of these wrong", $"{comparison.Held.Wrong:N0}", $"{comparison.Tried.Wrong:N0}");
@@ -90,7 +90,7 @@ internal static class CompareCommand
             output.Line(comparison.Ballots.Count == 0 ? "There is no ballot to compare." : "Every ballot would have ended the same.");
             return;
         }
-        var changed = Output.Table("ballot", "as held", "with this policy", "right");
+        var changed = Output.Table("ballot", "actual", "with this policy", "right");
         foreach (var ballot in others)
             changed.AddTextRow($"{ballot.BallotId}", ballot.Was ?? "-", ballot.Would ?? ballot.Outcome, ballot.Right);
         output.Table(changed, others.Count, int.MaxValue, "ballot");

@@ -15,12 +15,12 @@ internal static class VerifyCommand
     {
         var id = new Argument<Guid?>("BALLOT-ID")
         {
-            Description = "The ballot.",
+            Description = "The ballot's id.",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = CommonOptions.Id,
         };
-        var all = new Option<bool>("--all") { Description = "Every ballot whose voting is over." };
-        var command = new Command("verify", "Count ballots again from their records: no line changed, and each is what the rules write.")
+        var all = new Option<bool>("--all") { Description = "Verify every ballot whose voting has ended." };
+        var command = new Command("verify", "Recount ballots to check that their records are unaltered and follow the rules.")
         {
             id,
             all,
@@ -61,7 +61,7 @@ internal static class VerifyCommand
                     },
                     _ =>
                         invocation.Output.Line(
-                            $"{checkedBallots:N0} ballots verified, whole{(sealedBallots > 0 ? $"; {sealedBallots:N0} not over yet" : "")}."
+                            $"{checkedBallots:N0} ballots verified, intact{(sealedBallots > 0 ? $"; {sealedBallots:N0} still open" : "")}."
                         )
                 );
                 return ExitCode.Ok;
@@ -79,7 +79,7 @@ internal static class VerifyCommand
         var decided = lines.Select(line => BallotRecord.Parse(line.Line).Decision).LastOrDefault(d => d is not null);
         var view =
             ballot.Status == "decided" && (decided?.Option != ballot.Option || decided?.Outcome != ballot.Outcome)
-                ? ["the ballot's row says another decision than its record."]
+                ? ["the decision in the ballot's row differs from the one in its record."]
                 : Array.Empty<string>();
         return view.Select(fault => $"ballot {ballot.BallotId}: {fault}");
     }

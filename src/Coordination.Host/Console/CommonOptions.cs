@@ -10,7 +10,7 @@ internal static class CommonOptions
     public static Option<Guid?> Run() =>
         new("--run")
         {
-            Description = "Only of this run.",
+            Description = "Include only this run.",
             HelpName = "RUN-ID",
             CustomParser = Id,
         };
@@ -22,14 +22,14 @@ internal static class CommonOptions
             return null;
         if (Guid.TryParse(token.Value, out var id))
             return id;
-        given.AddError($"'{token.Value}' is no id: one looks like 0199c1f2-7a30-7c4e-9d1b-2f6a5e8b4c10.");
+        given.AddError($"'{token.Value}' is not an id. Expected a UUID such as 0199c1f2-7a30-7c4e-9d1b-2f6a5e8b4c10.");
         return null;
     }
 
     public static Option<int> Limit() =>
         new Option<int>("--limit")
         {
-            Description = "Lines at most, 1 to 10000.",
+            Description = "The maximum number of rows, 1 to 10000.",
             HelpName = "NUMBER",
             DefaultValueFactory = _ => 50,
         }.Within(1, 10_000, "--limit must be from 1 to 10000.");

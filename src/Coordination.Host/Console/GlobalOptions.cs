@@ -23,16 +23,16 @@ internal static class GlobalOptions
         };
 
     public static Option<bool> Json { get; } =
-        new("--json") { Description = "For machines: one JSON document on standard output and nothing else there.", Recursive = true };
+        new("--json") { Description = "Print exactly one JSON document, and nothing else, to standard output.", Recursive = true };
 
     public static Option<bool> Verbose { get; } =
-        new("--verbose", "-v") { Description = "Log details, and show where an unexpected fault came from.", Recursive = true };
+        new("--verbose", "-v") { Description = "Log details, and print the stack trace of an error.", Recursive = true };
 
     public static Option<double?> ConnectTimeout { get; } =
         new Option<double?>("--connect-timeout")
         {
             Description =
-                "Seconds to wait for a broker or database that does not answer. Default: 10; host and migrate wait without limit.",
+                "Seconds to wait for a broker or database that is unreachable. Default: 10; host and migrate wait indefinitely.",
             HelpName = "SECONDS",
             Recursive = true,
         }.Within(0, 86_400, "--connect-timeout must be from 0 to 86400 seconds.");

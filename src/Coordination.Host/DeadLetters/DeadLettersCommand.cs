@@ -9,7 +9,7 @@ namespace Coordination.Host.DeadLetters;
 internal static class DeadLettersCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("dead-letters", "Show parked messages, send them on their way again, edit them, or give them up.")
+        new("dead-letters", "Show, retry, edit and discard dead letters: messages that could not be processed.")
         {
             List(terminal),
             Show(terminal),
@@ -21,9 +21,9 @@ internal static class DeadLettersCommand
     private static Command List(Terminal terminal)
     {
         var (reason, run, type) = LetterOptions.Filter();
-        var all = new Option<bool>("--all") { Description = "Also those that were retried, edited or discarded." };
+        var all = new Option<bool>("--all") { Description = "Include dead letters that were retried, edited or discarded." };
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Parked messages.") { reason, run, type, all, limit }.WithExamples(
+        var command = new Command("list", "List dead letters.") { reason, run, type, all, limit }.WithExamples(
             "coordination dead-letters list",
             "coordination dead-letters list --reason CONTRACT_INVALID --json",
             "coordination dead-letters list --all"
@@ -71,7 +71,7 @@ internal static class DeadLettersCommand
     private static Command Show(Terminal terminal)
     {
         var id = LetterOptions.Id();
-        var command = new Command("show", "One parked message with its failed attempts, headers and body.") { id }.WithExamples(
+        var command = new Command("show", "Show a dead letter with its failed attempts, headers and body.") { id }.WithExamples(
             "coordination dead-letters show 17"
         );
         Invocation.Attach(

@@ -13,13 +13,13 @@ internal static class DiscardCommand
         var ids = LetterOptions.Ids(ArgumentArity.OneOrMore);
         var because = new Option<string>("--because")
         {
-            Description = "Why, for the record.",
+            Description = "The reason, for the audit log.",
             HelpName = "TEXT",
             Required = true,
         };
         var by = LetterOptions.By();
-        var yes = new Option<bool>("--yes") { Description = "Do not ask." };
-        var command = new Command("discard", "Give parked messages up for good; they are kept for 30 days with who did it and why.")
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var command = new Command("discard", "Discard dead letters permanently. They are retained for 30 days with your name and reason.")
         {
             ids,
             because,
@@ -32,7 +32,7 @@ internal static class DiscardCommand
         because.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && string.IsNullOrWhiteSpace(token.Value))
-                result.AddError("--because must say why.");
+                result.AddError("--because must give a reason.");
         });
         Invocation.Attach(
             command,
@@ -42,7 +42,7 @@ internal static class DiscardCommand
                 var given = invocation.Arguments;
                 var numbers = given.GetValue(ids)!;
                 if (!given.GetValue(yes))
-                    Confirm(invocation, $"Give {numbers.Length} parked message(s) up for good? [y/N] ");
+                    Confirm(invocation, $"Permanently discard {numbers.Length} dead letter(s)? [y/N] ");
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (done, missing) = (new List<long>(), new List<long>());
                 foreach (var id in numbers)
@@ -85,7 +85,7 @@ internal static class DiscardCommand
     private static void Confirm(Invocation invocation, string question)
     {
         if (!invocation.Output.IsInteractive)
-            throw new CommandFailure(ExitCode.Usage, "Discarding cannot be undone: add --yes when no person can be asked.");
+            throw new CommandFailure(ExitCode.Usage, "Discarding cannot be undone. Add --yes to confirm it without a terminal.");
         invocation.Terminal.Error.Write(question);
         if (invocation.Terminal.In.ReadLine()?.Trim() is not ("y" or "Y" or "yes"))
             throw new CommandFailure(ExitCode.Failed, "Nothing was discarded.");

@@ -22,14 +22,14 @@ internal static class EditCommand
         var by = LetterOptions.By();
         var command = new Command(
             "edit",
-            "Make a new version with another body and the same message id, checked against its contract. It stays parked until it is retried."
+            "Create a version with a new body and the same message id, validated against its contract. It is not sent until you retry it."
         )
         {
             id,
             body,
             by,
         }.WithExamples(
-            "coordination dead-letters edit 17 --body mended.json --by anna",
+            "coordination dead-letters edit 17 --body fixed.json --by anna",
             "coordination dead-letters show 17 --json | jq .body | sed s/EURO/EUR/ | coordination dead-letters edit 17 --body -"
         );
         Invocation.Attach(

@@ -10,7 +10,7 @@ internal static class LetterOptions
     public static Argument<long> Id() =>
         new Argument<long>("ID") { Description = "Number of the dead letter, from `dead-letters list`." }.Within(1, 1e15, NoNumber);
 
-    private const string NoNumber = "a dead letter has a number, from `dead-letters list`.";
+    private const string NoNumber = "a dead letter's id is a number from `dead-letters list`.";
 
     public static Argument<long[]> Ids(ArgumentArity arity) =>
         new("ID")
@@ -33,16 +33,16 @@ internal static class LetterOptions
 
     public static (Option<string?> Reason, Option<Guid?> Run, Option<string?> Type) Filter() =>
         (
-            new Option<string?>("--reason") { Description = "Only with this reason code.", HelpName = "CODE" },
+            new Option<string?>("--reason") { Description = "Select only this reason code.", HelpName = "CODE" },
             CommonOptions.Run(),
-            new Option<string?>("--type") { Description = "Only messages of this contract, such as step.execute.v1.", HelpName = "TYPE" }
+            new Option<string?>("--type") { Description = "Select only this contract, such as step.execute.v1.", HelpName = "TYPE" }
         );
 
     /// <summary>Kept with the letter: who decided.</summary>
     public static Option<string> By() =>
         new("--by")
         {
-            Description = "Who decides, for the record; otherwise the user of this process.",
+            Description = "The name to record in the audit log. Default: your user name.",
             HelpName = "NAME",
             DefaultValueFactory = _ => Environment.UserName,
         };
@@ -51,14 +51,14 @@ internal static class LetterOptions
     public static Option<double> Rate() =>
         new("--rate")
         {
-            Description = "How many at most in a second (10/s) or a minute (30/m).",
+            Description = "The maximum number of retries per second (10/s) or per minute (30/m).",
             HelpName = "NUMBER/s",
             DefaultValueFactory = _ => 10,
             CustomParser = result =>
             {
                 if (TryRate(result.Tokens is [var token] ? token.Value : "", out var perSecond))
                     return perSecond;
-                result.AddError("--rate must be a number from 0.01 to 1000 a second, such as 10/s or 30/m.");
+                result.AddError("--rate must be a number from 0.01 to 1000 per second, such as 10/s or 30/m.");
                 return 0;
             },
         };

@@ -102,7 +102,7 @@ internal sealed record LetterView
             output.Line($"attempt {failure.Number, -4} {Output.When(failure.At)} {failure.Code} {what}".TrimEnd());
         }
         output.Line($"run          {letter.RunId?.ToString() ?? "none"}");
-        output.Line($"retry goes   {letter.Destination}");
+        output.Line($"retry to     {letter.Destination}");
         foreach (var header in letter.Headers!.OrderBy(header => header.Key, StringComparer.Ordinal))
             output.Line($"header       {header.Key}: {header.Value.ReplaceLineEndings(" ")}");
         output.Line(letter.Body is { } body ? JsonSerializer.Serialize(body, Indented) : $"body (base64) {letter.BodyBase64}");

@@ -18,14 +18,14 @@ internal static class RetryCommand
         var rate = LetterOptions.Rate();
         var limit = new Option<int>("--limit")
         {
-            Description = "Letters at most, the oldest first, 1 to 100000.",
+            Description = "The maximum number of dead letters, oldest first, 1 to 100000.",
             HelpName = "NUMBER",
             DefaultValueFactory = _ => 1_000,
         }.Within(1, 100_000, "--limit must be from 1 to 100000.");
         var by = LetterOptions.By();
         var command = new Command(
             "retry",
-            "Send parked messages again with their own message ids: what was committed before is not repeated. Ctrl+C leaves the rest parked."
+            "Resend dead letters with their original message ids, so committed work is not repeated. Ctrl+C leaves the rest unsent."
         )
         {
             ids,
@@ -45,7 +45,7 @@ internal static class RetryCommand
             var named = result.GetResult(ids) is { Tokens.Count: > 0 };
             var filtered = new Option[] { reason, run, type }.Any(option => result.GetResult(option) is { Implicit: false });
             if (named == filtered)
-                result.AddError("Say which: either numbers of dead letters, or --reason, --run or --type.");
+                result.AddError("Select dead letters either by number or with --reason, --run or --type.");
         });
         Invocation.Attach(
             command,
@@ -65,7 +65,7 @@ internal static class RetryCommand
                     };
                     which = await office.DeadLetters.IdsAsync(filter, given.GetValue(limit), cancellationToken);
                     if (which.Count == given.GetValue(limit))
-                        invocation.Output.Note($"The oldest {which.Count} are taken; more may be parked (--limit).");
+                        invocation.Output.Note($"Retrying the oldest {which.Count}. More may match; raise --limit to include them.");
                 }
                 var perSecond = given.GetValue(rate);
                 var outcome = await RetryAsync(
@@ -131,7 +131,7 @@ internal static class RetryCommand
     {
         var expected = TimeSpan.FromSeconds((count - 1) / perSecond);
         if (expected >= Long)
-            output.Note($"{count} dead letters take about {expected.TotalSeconds:0} s. Ctrl+C leaves the rest parked.");
+            output.Note($"Retrying {count} dead letters takes about {expected.TotalSeconds:0} s. Ctrl+C leaves the rest unsent.");
         var clock = TimeProvider.System;
         var told = clock.GetTimestamp();
         return outcome =>
@@ -157,11 +157,11 @@ internal static class RetryCommand
                 if (outcome.Retried.Count > 0)
                     output.Line($"{LetterOptions.Named(outcome.Retried)} retried.");
                 else if (outcome.Total == 0)
-                    output.Line("No open dead letter is like that.");
+                    output.Line("No open dead letter matches.");
             }
         );
         if (outcome.Left > 0)
-            output.Note($"{outcome.Left} stay parked.");
+            output.Note($"{outcome.Left} were not retried and remain open.");
         foreach (var id in outcome.Missing)
             output.Note(LetterOptions.NotOpen(id).Message);
     }

@@ -25,15 +25,15 @@ internal static class EffectsCommand
     ];
 
     public static Command Build(Terminal terminal) =>
-        new("effects", "Show what agents did outside, and say what became of effects in doubt.") { List(terminal), Resolve(terminal) };
+        new("effects", "Show agents' external side effects, and resolve those that are in doubt.") { List(terminal), Resolve(terminal) };
 
     private static Command List(Terminal terminal)
     {
         var run = CommonOptions.Run();
-        var status = new Option<string?>("--status") { Description = "Only with this status.", HelpName = "STATUS" };
+        var status = new Option<string?>("--status") { Description = "Show only effects with this status.", HelpName = "STATUS" };
         status.AcceptOnlyFromAmong(Statuses);
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Effects, the one changed last first.") { run, status, limit }.WithExamples(
+        var command = new Command("list", "List effects, most recently changed first.") { run, status, limit }.WithExamples(
             "coordination effects list --status indoubt",
             "coordination effects list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
         );
@@ -81,21 +81,21 @@ internal static class EffectsCommand
     private static Command Resolve(Terminal terminal)
     {
         var run = RunsCommand.RunId();
-        var key = new Argument<string>("KEY") { Description = "The effect's key, or its beginning, from `effects list`." };
+        var key = new Argument<string>("KEY") { Description = "The effect's key or a prefix of it, from `effects list`." };
         var verdict = new Argument<string>("VERDICT")
         {
-            Description = "happened, did-not-happen or compensate (give the step up and undo the run).",
+            Description = "happened, did-not-happen or compensate (fail the step and compensate the run).",
         };
         verdict.AcceptOnlyFromAmong("happened", "did-not-happen", "compensate");
         var result = new Option<string?>("--result")
         {
-            Description = "What the call would have returned, as JSON; with happened.",
+            Description = "The result that the call would have returned, as JSON. Only valid with happened.",
             HelpName = "JSON",
         };
-        var note = new Option<string?>("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
         var command = new Command(
             "resolve",
-            "Say what became of an effect in doubt; look at its target first. The step goes on from there. After the run's end it settles the record."
+            "Resolve an effect in doubt; check the target system first. The step then continues. If the run has ended, no call is made."
         )
         {
             run,
@@ -115,7 +115,7 @@ internal static class EffectsCommand
                 var said = invocation.Arguments.GetValue(verdict)!;
                 var returned = invocation.Arguments.GetValue(result) is { } text ? Json(text) : (JsonElement?)null;
                 if (returned is not null && said != "happened")
-                    throw new CommandFailure(ExitCode.Usage, "--result goes with happened only.");
+                    throw new CommandFailure(ExitCode.Usage, "--result is only valid with happened.");
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (effect, isOver) = await FindAsync(
                     office,
@@ -146,9 +146,9 @@ internal static class EffectsCommand
                         invocation.Output.Line(
                             $"{effect.Tool} ({effect.Scope}): {said}. "
                                 + (
-                                    !isOver ? $"Step {effect.StepId} goes on."
-                                    : said == "compensate" ? "What its run has done is undone."
-                                    : $"Its run is over; `coordination runs undo {effect.RunId}` undoes what that has done."
+                                    !isOver ? $"Step {effect.StepId} continues."
+                                    : said == "compensate" ? "Compensation of its run was requested."
+                                    : $"Its run has ended. To compensate it: `coordination runs undo {effect.RunId}`"
                                 )
                         )
                 );
@@ -171,7 +171,7 @@ internal static class EffectsCommand
         if (meant.Count == 0)
             throw new CommandFailure(ExitCode.NotFound, $"Run {runId} has no effect {key}.");
         if (meant.Count > 1)
-            throw new CommandFailure(ExitCode.Usage, $"{meant.Count} effects begin with {key}: give more of the key.");
+            throw new CommandFailure(ExitCode.Usage, $"{meant.Count} effect keys begin with {key}. Give a longer prefix.");
         var effect = meant[0];
         // What else speaks against it is said by whoever writes it down.
         return (effect, RunStatus.IsTerminal(details.Run.Status));

@@ -12,12 +12,12 @@ internal static class JournalCommand
     private const int Page = 1_000;
 
     public static Command Build(Terminal terminal) =>
-        new("journal", "Show and check what the agents of a run did outside.") { Show(terminal), Verify(terminal) };
+        new("journal", "Show and verify the journal of a run's external calls.") { Show(terminal), Verify(terminal) };
 
     private static Command Show(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("show", "The journal of a run: intents, outcomes, decisions.") { id }.WithExamples(
+        var command = new Command("show", "Show a run's journal: intents, outcomes and decisions.") { id }.WithExamples(
             "coordination journal show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
         );
         Invocation.Attach(
@@ -40,7 +40,7 @@ internal static class JournalCommand
     private static Command Verify(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("verify", "Check that no line of a run's journal was changed, removed or put in.") { id }.WithExamples(
+        var command = new Command("verify", "Check that no journal record of a run was changed, removed or inserted.") { id }.WithExamples(
             "coordination journal verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
         );
         Invocation.Attach(
@@ -54,7 +54,7 @@ internal static class JournalCommand
                 if (records == 0 && fault is null)
                     await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
                 if (fault is not null)
-                    throw new CommandFailure(ExitCode.Failed, $"The journal of run {runId} is not whole: {fault}.");
+                    throw new CommandFailure(ExitCode.Failed, $"The journal of run {runId} failed verification: {fault}.");
                 invocation.Output.Show(
                     new
                     {
@@ -62,7 +62,7 @@ internal static class JournalCommand
                         records,
                         whole = true,
                     },
-                    _ => invocation.Output.Line($"{records:N0} records, whole.")
+                    _ => invocation.Output.Line($"{records:N0} records verified, intact.")
                 );
                 return ExitCode.Ok;
             }
@@ -104,6 +104,6 @@ internal static class JournalCommand
             lines.Sum(l => l.CostMicroUsd ?? 0)
         );
         if (input + written > 0)
-            output.Line($"models: {input:N0} tokens read, {written:N0} written{(cost > 0 ? $", ${cost / 1_000_000m:0.####}" : "")}");
+            output.Line($"models: {input:N0} input tokens, {written:N0} output tokens{(cost > 0 ? $", ${cost / 1_000_000m:0.####}" : "")}");
     }
 }

@@ -10,9 +10,9 @@ internal static class AuditCommand
     public static Command Build(Terminal terminal)
     {
         var run = CommonOptions.Run();
-        var by = new Option<string?>("--by") { Description = "Only of this person.", HelpName = "NAME" };
+        var by = new Option<string?>("--by") { Description = "Show only this person's entries.", HelpName = "NAME" };
         var limit = CommonOptions.Limit();
-        var list = new Command("list", "The newest first.") { run, by, limit }.WithExamples(
+        var list = new Command("list", "List audit log entries, newest first.") { run, by, limit }.WithExamples(
             "coordination audit list",
             "coordination audit list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
         );
@@ -41,12 +41,12 @@ internal static class AuditCommand
                                 row.Reason,
                                 row.Detail
                             );
-                        invocation.Output.Table(table, rows.Count, most, "line");
+                        invocation.Output.Table(table, rows.Count, most, "audit log entry");
                     }
                 );
                 return ExitCode.Ok;
             }
         );
-        return new Command("audit", "What people did, tried and read.") { list };
+        return new Command("audit", "Show the audit log: what people changed, attempted and read.") { list };
     }
 }

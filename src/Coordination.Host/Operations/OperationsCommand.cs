@@ -9,19 +9,19 @@ namespace Coordination.Host.CommandLine;
 internal static class OperationsCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("operations", "Show what people asked to be done; suspend, resume and cancel what is done to many.")
+        new("operations", "Show operations that people requested; suspend, resume and cancel bulk operations.")
         {
             List(terminal),
             Show(terminal),
-            Turn(terminal, "suspend", "suspended", "Stop after the target in hand; `resume` goes on."),
-            Turn(terminal, "resume", "running", "Go on where it was suspended: a host with a monitor carries it out."),
-            Turn(terminal, "cancel", "cancelled", "Stop for good after the target in hand."),
+            Turn(terminal, "suspend", "suspended", "Suspend an operation after its current target, until `operations resume`."),
+            Turn(terminal, "resume", "running", "Resume a suspended operation. A host that serves the monitor executes it."),
+            Turn(terminal, "cancel", "cancelled", "Cancel an operation permanently after its current target."),
         };
 
     private static Command List(Terminal terminal)
     {
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Operations, the newest first.") { limit }.WithExamples("coordination operations list");
+        var command = new Command("list", "List operations, newest first.") { limit }.WithExamples("coordination operations list");
         Invocation.Attach(
             command,
             terminal,
@@ -63,7 +63,7 @@ internal static class OperationsCommand
     private static Command Show(Terminal terminal)
     {
         var id = Id();
-        var command = new Command("show", "One operation with its targets, those that failed first.") { id }.WithExamples(
+        var command = new Command("show", "Show an operation with its targets, failed ones first.") { id }.WithExamples(
             "coordination operations show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
         );
         Invocation.Attach(

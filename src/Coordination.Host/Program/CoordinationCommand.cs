@@ -21,7 +21,7 @@ internal static class CoordinationCommand
 
     public static RootCommand Build(Terminal terminal)
     {
-        var root = new RootCommand("Coordinates fleets of agents: hosts runs, and shows and steers them.") { HelpName = "coordination" };
+        var root = new RootCommand("Durable orchestration for LLM agents: host, inspect and control runs.") { HelpName = "coordination" };
         foreach (var option in GlobalOptions.All)
             root.Add(option);
         root.Add(HostCommand.Build(terminal));

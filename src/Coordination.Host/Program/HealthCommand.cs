@@ -25,7 +25,7 @@ internal static class HealthCommand
             async (invocation, cancellationToken) =>
             {
                 if (!Uri.TryCreate(invocation.Arguments.GetValue(url), UriKind.Absolute, out var address))
-                    throw new CommandFailure(ExitCode.Usage, $"--url is no address: expected {HostSettings.DefaultUrls}.");
+                    throw new CommandFailure(ExitCode.Usage, $"--url is not a valid address. Example: {HostSettings.DefaultUrls}.");
                 // A proxy cannot reach this machine's own addresses.
                 using var direct = new HttpClientHandler { UseProxy = !address.IsLoopback };
                 using var client = new HttpClient(direct) { BaseAddress = address, Timeout = TimeSpan.FromSeconds(10) };
@@ -40,7 +40,7 @@ internal static class HealthCommand
                 {
                     throw new CommandFailure(
                         ExitCode.Unreachable,
-                        $"No host answers at {address}: {exception.Message}. --url names another address."
+                        $"No host answers at {address}: {exception.Message}. Use --url for another address."
                     );
                 }
             }

@@ -22,7 +22,7 @@ internal static class HostCommand
         };
         var migrate = new Option<bool>("--migrate")
         {
-            Description = "Apply missing migrations first. For development: the database user then needs the right to create tables.",
+            Description = "Apply missing migrations first. For development only: the database user must be allowed to create tables.",
         };
         var logFormat = new Option<string?>("--log-format")
         {
@@ -33,9 +33,9 @@ internal static class HostCommand
         var monitor = new Option<bool>("--monitor")
         {
             Description =
-                $"Serve the monitor at /coordination. Settings {SettingNames.Monitor}:*; outside Development they have to say who may use it.",
+                $"Serve the monitor at /coordination. Settings {SettingNames.Monitor}:*; outside Development they must configure access.",
         };
-        var command = new Command("host", "Run the backbone's services: runs, timers, registry and message delivery.")
+        var command = new Command("host", "Run the host: run orchestration, timers, the agent registry and message delivery.")
         {
             urls,
             migrate,
@@ -106,21 +106,21 @@ internal static class HostCommand
             log.Log(LogLevel.Warning, default, weakness, exception: null, (said, _) => said);
         var migrator = app.Services.GetRequiredService<SchemaMigrator>();
         if (migrate)
-            await migrator.MigrateAsync(new MigrationProgress(step => Say($"Applies {step.Module}/{step.Migration}.")), cancellationToken);
+            await migrator.MigrateAsync(new MigrationProgress(step => Say($"Applying {step.Module}/{step.Migration}.")), cancellationToken);
         await migrator.EnsureCurrentAsync(cancellationToken);
         await Servers.BrokerAsync(invocation, settings, patience: null, Say, cancellationToken);
 
         await app.StartAsync(cancellationToken);
-        Say($"Hosts runs on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
+        Say($"Host started on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
         if (settings.Monitor.Enabled)
             Say($"Monitor: {MonitorHosting.AddressOf(app, settings.Monitor)}");
         var consensus = app.Services.GetRequiredService<ConsensusOptions>();
         Say(
             settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file
                 ? $"Ballots: {consensus.Voters.Count} voters and {consensus.Policies.Count} policies ({string.Join(", ", consensus.Policies.Select(p => p.Id))}) from {file}."
-                : $"Ballots: no policies, every ballot is refused. {SettingNames.ConsensusFile} names the file with voters and policies."
+                : $"Ballots: all are rejected, as there are no policies. Set {SettingNames.ConsensusFile} to a file of voters and policies."
         );
-        app.Lifetime.ApplicationStopping.Register(() => Say("Stops: messages in hand are finished."));
+        app.Lifetime.ApplicationStopping.Register(() => Say("Shutting down: finishing the messages in progress."));
         await app.WaitForShutdownAsync(cancellationToken);
         Say("Stopped.");
         return ExitCode.Ok;

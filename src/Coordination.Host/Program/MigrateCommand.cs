@@ -13,8 +13,8 @@ internal static class MigrateCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var check = new Option<bool>("--check") { Description = "Change nothing: list what is missing, exit code 3 when anything is." };
-        var command = new Command("migrate", "Create and update the tables. The database user needs the right to create tables.")
+        var check = new Option<bool>("--check") { Description = "Only list the missing migrations. Exits with code 3 if there are any." };
+        var command = new Command("migrate", "Create and update the tables. The database user must be allowed to create tables.")
         {
             check,
         }.WithExamples(

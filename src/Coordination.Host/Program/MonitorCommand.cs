@@ -14,7 +14,7 @@ internal static class MonitorCommand
     {
         var urls = new Option<string?>("--urls")
         {
-            Description = $"Where it listens. Setting Coordination:Urls. Default: {HostSettings.DefaultUrls}.",
+            Description = $"The address to listen on. Setting Coordination:Urls. Default: {HostSettings.DefaultUrls}.",
             HelpName = "URL",
         };
         var logFormat = new Option<string?>("--log-format")
@@ -25,7 +25,7 @@ internal static class MonitorCommand
         logFormat.AcceptOnlyFromAmong("line", "json");
         var command = new Command(
             "monitor",
-            "Serve the monitor alone: it needs the database, and what people change is carried on by the hosts."
+            "Serve the monitor in its own process. It needs only the database; the hosts apply the changes that people make."
         )
         {
             urls,

@@ -8,7 +8,7 @@ internal static class PipelineCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var command = new Command("pipeline", "Print the steps every arriving message goes through. Needs no server.").WithExamples(
+        var command = new Command("pipeline", "Print the pipeline that processes every incoming message. Needs no server.").WithExamples(
             "coordination pipeline",
             "coordination pipeline --json"
         );

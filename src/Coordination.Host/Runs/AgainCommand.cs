@@ -11,11 +11,11 @@ internal static class AgainCommand
     public static Command Build(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var note = new Option<string?>("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
-        var force = new Option<bool>("--force") { Description = "Although the run has done what nobody has undone: it may be done twice." };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
+        var force = new Option<bool>("--force") { Description = "Submit even if uncompensated effects of the run may be repeated." };
         var command = new Command(
             "again",
-            "Submit the plan of a run that failed, expired or was cancelled as a new run. The earlier run stays as it ended."
+            "Submit the plan of a run that failed, expired or was cancelled as a new run. The earlier run keeps its status."
         )
         {
             id,
@@ -50,7 +50,7 @@ internal static class AgainCommand
                 var begun = RunAgainAct.Begun(done.Items[0].Detail);
                 invocation.Output.Show(
                     new { runId = begun, again = run.RunId },
-                    _ => invocation.Output.Line($"Submitted as run {begun}. `coordination runs watch {begun}` shows how it goes.")
+                    _ => invocation.Output.Line($"Submitted as run {begun}. `coordination runs watch {begun}` shows its progress.")
                 );
                 return ExitCode.Ok;
             }

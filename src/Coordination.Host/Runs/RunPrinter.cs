@@ -15,9 +15,9 @@ internal static class RunPrinter
         if (run.FailedStep is { } failed)
             output.Line(run.Detail is null ? $"failed at    {failed}" : $"failed at    {failed}: {run.Detail}");
         if (run.Compensated.Count > 0)
-            output.Line($"undone       {string.Join(", ", run.Compensated)}");
+            output.Line($"compensated  {string.Join(", ", run.Compensated)}");
         if (run.NotCompensated.Count > 0)
-            output.Line($"not undone   {string.Join(", ", run.NotCompensated)}");
+            output.Line($"not compensated  {string.Join(", ", run.NotCompensated)}");
         foreach (var (step, result) in run.Outputs.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             output.Line($"output       {step}: {result.GetRawText()}");
     }
@@ -44,11 +44,11 @@ internal static class RunPrinter
         if (run.FailedStep is not null)
             output.Line($"failed at    {run.FailedStep}");
         if (Words(run.Compensated) is { } undone)
-            output.Line($"undone       {undone}");
+            output.Line($"compensated  {undone}");
         if (Words(run.NotCompensated) is { } left)
-            output.Line($"not undone   {left}");
+            output.Line($"not compensated  {left}");
         if (details.Undo is { } undo)
-            output.Line($"undoing      asked for by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
+            output.Line($"compensation requested by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
         output.Write(Steps(details.Steps));
         if (details.Children is { Total: > 0 } children)
             Called(children, output);
@@ -86,7 +86,7 @@ internal static class RunPrinter
 
     /// <summary>Why a run stands still, and how it goes on.</summary>
     public static string Stopped(FleetStop stop) =>
-        $"stopped      waits for the end of {stop.InWords} (`coordination resume {stop.Id}`{(stop.EndsAt is { } end ? $", or by itself at {Output.When(end)}" : "")})";
+        $"stopped      waits for the end of {stop.InWords} (`coordination resume {stop.Id}`{(stop.EndsAt is { } end ? $", or automatically at {Output.When(end)}" : "")})";
 
     public static TextTable Steps(IReadOnlyList<StepRow> steps)
     {
@@ -109,7 +109,7 @@ internal static class RunPrinter
 
     private static void Called(ChildrenView children, Output output)
     {
-        var table = Output.Table("called run", "by step", "name", "plan", "status", "accepted", "ended");
+        var table = Output.Table("child run", "by step", "name", "plan", "status", "accepted", "ended");
         foreach (var run in children.Rows)
             table.AddTextRow(
                 $"{run.RunId}",
@@ -136,7 +136,7 @@ internal static class RunPrinter
                     { TakenAt: null } => $"waits for {step.WaitingOn}",
                     { WorkerIsGone: true } =>
                         $"waits for {step.WaitingOn}: the worker that had it since {Output.When(step.TakenAt)} is gone",
-                    _ => $"at work since {Output.When(step.TakenAt)}",
+                    _ => $"running since {Output.When(step.TakenAt)}",
                 },
                 step.QuestionId is null ? null : $"question {step.QuestionId}",
                 // What an attempt said last is no news of a step that is over.

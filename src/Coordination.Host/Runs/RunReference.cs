@@ -26,7 +26,7 @@ internal static class RunReference
             throw new CommandFailure(ExitCode.NotFound, $"There is no run whose id begins with {text}.");
         var found = reader.GetGuid(0);
         return await reader.ReadAsync(cancellationToken)
-            ? throw new CommandFailure(ExitCode.Usage, $"Several runs have an id that begins with {text}: give more of it.")
+            ? throw new CommandFailure(ExitCode.Usage, $"Several run ids begin with {text}. Give a longer prefix.")
             : found;
     }
 

@@ -19,7 +19,7 @@ internal sealed class RunViews(NpgsqlDataSource database)
     private const string RunColumns = $"""
         run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs, joined_run_id,
         case when ended_at is null then (
-          select s.waiting_on || {Needs} || case when c.owner is null then '' when {IsHeld} then ', at work' else ', whose worker is gone' end
+          select s.waiting_on || {Needs} || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
           from coordination.coord_v1_steps s {OpenClaim}
           where s.run_id = r.run_id and s.waiting_on is not null order by s.position limit 1) end,
         not_compensated, tenant

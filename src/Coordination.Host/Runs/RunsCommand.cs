@@ -11,7 +11,7 @@ namespace Coordination.Host.Runs;
 internal static class RunsCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("runs", "Show, follow, cancel, undo, repeat and answer runs.")
+        new("runs", "Show, watch, cancel, compensate, resubmit and answer runs.")
         {
             List(terminal),
             Show(terminal),
@@ -24,11 +24,11 @@ internal static class RunsCommand
 
     public static Argument<string> RunId()
     {
-        var id = new Argument<string>("RUN") { Description = "The run's id, or its beginning." };
+        var id = new Argument<string>("RUN") { Description = "The run's id or a prefix of it." };
         id.Validators.Add(result =>
         {
             if (result.Tokens is [var given] && !RunReference.IsValid(given.Value))
-                result.AddError($"'{given.Value}' is no run's id: an id is like 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55.");
+                result.AddError($"'{given.Value}' is not a run id. Expected a UUID such as 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55.");
         });
         return id;
     }
@@ -43,7 +43,7 @@ internal static class RunsCommand
             await SubmitCommand.ThrowIfParkedAsync(office, runId, cancellationToken);
             throw new CommandFailure(
                 ExitCode.NotFound,
-                $"There is no run {runId}. If it was just submitted, no host has judged it yet: is one running?"
+                $"There is no run {runId}. If it was just submitted, no host has accepted it yet. Check that a host is running."
             );
         }
         // What is over waits for nothing.
@@ -75,7 +75,7 @@ internal static class RunsCommand
     {
         var status = new Option<string[]>("--status")
         {
-            Description = "Only with this status; may be given several times. waiting: a person is asked something.",
+            Description = "Show only runs with this status; can be repeated. waiting: runs that wait for a person.",
             HelpName = "STATUS",
             AllowMultipleArgumentsPerToken = false,
         };
@@ -87,7 +87,7 @@ internal static class RunsCommand
             .. RunStatus.Terminal.Where(each => each != "rejected"),
         ]);
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Runs, the newest first.") { status, limit }.WithExamples(
+        var command = new Command("list", "List runs, newest first.") { status, limit }.WithExamples(
             "coordination runs list",
             "coordination runs list --status failed --status expired --limit 200",
             "coordination runs list --status waiting",
@@ -148,8 +148,8 @@ internal static class RunsCommand
     private static Command Show(Terminal terminal)
     {
         var id = RunId();
-        var history = new Option<bool>("--history") { Description = "Also every transition." };
-        var command = new Command("show", "One run with its steps.") { id, history }.WithExamples(
+        var history = new Option<bool>("--history") { Description = "Also show every state transition." };
+        var command = new Command("show", "Show a run with its steps.") { id, history }.WithExamples(
             "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history"
         );
         Invocation.Attach(
@@ -192,9 +192,9 @@ internal static class RunsCommand
     private static Command Cancel(Terminal terminal)
     {
         var id = RunId();
-        var note = new Option<string?>("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
         var force = new Option<bool>("--force") { Description = "Do not wait for running agents." };
-        var command = new Command("cancel", "Stop a run: running agents are asked to stop, then done work is undone.")
+        var command = new Command("cancel", "Cancel a run: ask its running agents to stop, then compensate its completed steps.")
         {
             id,
             note,
@@ -226,7 +226,7 @@ internal static class RunsCommand
                     new { run.RunId, cancelling = true },
                     _ =>
                         invocation.Output.Line(
-                            $"Run {run.RunId} is asked to stop. `coordination runs watch {run.RunId}` shows how it ends."
+                            $"Cancellation of run {run.RunId} was requested. `coordination runs watch {run.RunId}` shows how it ends."
                         )
                 );
                 return ExitCode.Ok;
@@ -238,10 +238,10 @@ internal static class RunsCommand
     private static Command Undo(Terminal terminal)
     {
         var id = RunId();
-        var note = new Option<string?>("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
+        var note = new Option<string?>("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
         var command = new Command(
             "undo",
-            "Undo what a run has done that ended early and was not undone, because of a doubt or a failure. The run stays as it ended."
+            "Compensate a run that ended early, if an effect in doubt or a failure prevented its compensation. The run keeps its status."
         )
         {
             id,
@@ -275,7 +275,7 @@ internal static class RunsCommand
                 );
                 invocation.Output.Show(
                     new { runId, undoing = true },
-                    _ => invocation.Output.Line($"Asked. `coordination runs show {runId} --history` shows what is undone.")
+                    _ => invocation.Output.Line($"Compensation requested. `coordination runs show {runId} --history` shows its progress.")
                 );
                 return ExitCode.Ok;
             }
@@ -289,7 +289,7 @@ internal static class RunsCommand
         var step = new Argument<string>("STEP") { Description = "The step that asked." };
         var question = new Argument<string>("QUESTION") { Description = "The question's id, from `runs show`." };
         var answer = new Argument<string>("JSON") { Description = "The answer as JSON." };
-        var command = new Command("answer", "Answer a question a step waits for.") { id, step, question, answer }.WithExamples(
+        var command = new Command("answer", "Answer a step's open question.") { id, step, question, answer }.WithExamples(
             "coordination runs answer 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 approve approve-1 '{\"approved\":true}'"
         );
         Invocation.Attach(
@@ -333,7 +333,7 @@ internal static class RunsCommand
     {
         var details = await DetailsAsync(office, runId, withHistory: false, cancellationToken);
         return RunStatus.IsTerminal(details.Run.Status)
-            ? throw new CommandFailure(ExitCode.Failed, $"Run {runId} is over: {details.Run.Status}.")
+            ? throw new CommandFailure(ExitCode.Failed, $"Run {runId} has already ended: {details.Run.Status}.")
             : details.Run;
     }
 
@@ -347,7 +347,7 @@ internal static class RunsCommand
         {
             throw new CommandFailure(
                 ExitCode.Usage,
-                $"JSON: the answer is not JSON at byte {exception.BytePositionInLine + 1}. Text needs quotes: '\"yes\"'."
+                $"The answer is not JSON at byte {exception.BytePositionInLine + 1}. Text needs quotes: '\"yes\"'."
             );
         }
     }

@@ -20,30 +20,30 @@ internal static class SubmitCommand
         var file = new Argument<string>("FILE") { Description = "The plan as JSON; - reads standard input." };
         var requester = new Option<string>("--requester")
         {
-            Description = "Who asks, 1 to 200 characters.",
+            Description = "The name of the requester, 1 to 200 characters.",
             HelpName = "NAME",
             DefaultValueFactory = _ => Environment.UserName is { Length: > 0 } user ? user : "coordination",
         };
         var scope = new Option<string?>("--scope")
         {
-            Description = "What the run is about, for example ticket/4711: one unfinished run per requester and scope.",
+            Description = "The business key, for example ticket/4711. A requester can have one unfinished run per scope.",
             HelpName = "TEXT",
         };
         var runId = new Option<Guid?>("--run-id")
         {
-            Description = "Identity of the run: submitting the same id again joins the run that is there. Default: a new one.",
+            Description = "The run's id, for idempotency: submitting the same id again joins the existing run. Default: a new id.",
             HelpName = "UUID",
             CustomParser = CommonOptions.Id,
         };
-        var tenant = new Option<string?>("--tenant") { Description = "Whose work it is. Default: default.", HelpName = "TENANT" };
-        var wait = new Option<bool>("--wait") { Description = "Stay until the run is over; exit code 0 only when it completed." };
+        var tenant = new Option<string?>("--tenant") { Description = "The run's tenant. Default: default.", HelpName = "TENANT" };
+        var wait = new Option<bool>("--wait") { Description = "Wait until the run ends. Exits with code 0 only if it completed." };
         var timeout = new Option<double>("--timeout")
         {
-            Description = "With --wait: seconds to stay at most.",
+            Description = "With --wait: the maximum number of seconds to wait.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 3_600,
         }.Within(0.001, 2_592_000, "--timeout must be more than 0 and at most 2592000 seconds (30 days).");
-        var command = new Command("submit", "Submit a run: check its plan, hand it over, and print its id.")
+        var command = new Command("submit", "Validate a plan, submit it as a run, and print the run's id.")
         {
             file,
             requester,
@@ -73,7 +73,7 @@ internal static class SubmitCommand
                     whose is not null
                     && (whose.Length is < 1 or > 64 || whose.Any(c => !(char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')))
                 )
-                    throw new CommandFailure(ExitCode.Usage, "--tenant must have 1 to 64 of a-z 0-9 -.");
+                    throw new CommandFailure(ExitCode.Usage, "--tenant must have 1 to 64 characters from a-z, 0-9 and -.");
                 var plan = await PlanFile.ReadAsync(arguments.GetValue(file)!, terminal, who, cancellationToken);
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var options = new SubmitOptions
@@ -111,9 +111,9 @@ internal static class SubmitCommand
         Refuse(run, id);
         var joined = run is null ? null : (await new RunViews(office.Database).FindAsync(id, cancellationToken))?.JoinedRunId;
         if (joined is not null)
-            invocation.Output.Note($"It has joined run {joined}, which is about the same and not over: nothing new begins.");
+            invocation.Output.Note($"The submission joined run {joined}, which has the same scope and is unfinished.");
         if (run?.DeadlineAt is { } deadline)
-            invocation.Output.Note($"It must be over by {Output.When(deadline)}.");
+            invocation.Output.Note($"The run's deadline is {Output.When(deadline)}.");
         invocation.Output.Show(
             new
             {
@@ -142,8 +142,8 @@ internal static class SubmitCommand
             var waits = run is null ? null : (await new RunViews(office.Database).FindAsync(id, cancellationToken))?.WaitsFor;
             throw new CommandFailure(
                 ExitCode.Failed,
-                $"Run {id} is not over after {timeout.TotalSeconds:0.#} s: it is {run?.Status ?? "not judged yet (is a host running?)"}"
-                    + $"{(waits is null ? "" : $" and waits for {waits}")}. It goes on."
+                $"Run {id} has not ended after {timeout.TotalSeconds:0.#} s: it is {run?.Status ?? "not accepted yet (is a host running?)"}"
+                    + $"{(waits is null ? "" : $" and waits for {waits}")}. The run continues."
             );
         }
         Refuse(run, id);
@@ -188,7 +188,7 @@ internal static class SubmitCommand
             if (run is null && waited >= VerdictTime && !wondered)
             {
                 wondered = true;
-                invocation.Output.Note("Stored, and not judged yet: is a host running, and the broker up? `coordination health` asks.");
+                invocation.Output.Note("Submission saved, but no host has accepted it yet. Check host and broker: `coordination health`.");
             }
             if (waited >= limit)
                 return run;
@@ -203,8 +203,8 @@ internal static class SubmitCommand
         {
             throw new CommandFailure(
                 ExitCode.Failed,
-                $"The submission of run {runId} is parked as dead letter {letter.Id}, {letter.Reason}: {letter.Detail} "
-                    + $"After mending the cause: `coordination dead-letters retry {letter.Id}`."
+                $"The submission of run {runId} became dead letter {letter.Id}, {letter.Reason}: {letter.Detail} "
+                    + $"Fix the cause, then run `coordination dead-letters retry {letter.Id}`."
             );
         }
     }

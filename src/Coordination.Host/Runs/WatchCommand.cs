@@ -13,12 +13,12 @@ internal static class WatchCommand
     public static Command Build(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("watch", "Follow a run until it is over: a live table on a terminal, a line per event elsewhere.")
+        var command = new Command("watch", "Follow a run until it ends: a live table on a terminal, otherwise one line per event.")
         {
             id,
         }.WithExamples(
             "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
-            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints the end alone)"
+            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints only the final state)"
         );
         Invocation.Attach(
             command,
@@ -61,7 +61,7 @@ internal static class WatchCommand
             } while (news.Count > 0);
             if (stop != details.Run.HeldBy?.Id)
             {
-                output.Line(details.Run.HeldBy is { } held ? RunPrinter.Stopped(held) : "goes on      the stop is over");
+                output.Line(details.Run.HeldBy is { } held ? RunPrinter.Stopped(held) : "resumed      the stop has ended");
                 stop = details.Run.HeldBy?.Id;
             }
             foreach (var step in details.Steps.Where(step => step.QuestionId is not null && asked.Add((step.StepId, step.Attempt))))

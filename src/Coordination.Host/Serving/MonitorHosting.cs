@@ -87,8 +87,8 @@ internal static class MonitorHosting
         {
             throw new CommandFailure(
                 ExitCode.Usage,
-                $"Nobody said who may use the monitor. Set {SettingNames.Monitor}:Oidc (people sign in), or {SettingNames.Monitor}:AllowAnonymous=viewer where something before it "
-                    + "authenticates, or DOTNET_ENVIRONMENT=Development: then it serves this machine alone, everybody on it with every role."
+                $"Access to the monitor is not configured. Set {SettingNames.Monitor}:Oidc (people sign in), or {SettingNames.Monitor}:AllowAnonymous=viewer if a reverse proxy "
+                    + "authenticates users, or DOTNET_ENVIRONMENT=Development, which serves only this machine and gives its users every role."
             );
         }
     }

@@ -72,7 +72,7 @@ internal static partial class SignIn
         return SayAsync(
             context.Response,
             StatusCodes.Status401Unauthorized,
-            $"You could not be signed in: the answer of the identity provider was not accepted. The log of this process says why.\nTry again: {home}\n"
+            $"You could not be signed in: the identity provider's response was rejected. The server's log has the reason.\nTry again: {home}\n"
         );
     }
 

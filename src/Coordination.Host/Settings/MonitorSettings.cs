@@ -33,23 +33,23 @@ internal sealed class MonitorSettings
     public IEnumerable<string> Faults(string section)
     {
         if (!Path.StartsWith('/'))
-            yield return $"{section}:Path is \"{Path}\": it begins with /, for example /coordination.";
+            yield return $"{section}:Path is \"{Path}\": it must begin with /, for example /coordination.";
         if (AllowAnonymous is not null && Oidc is not null)
             yield return $"{section} has both AllowAnonymous and Oidc: keep one.";
         foreach (var name in Anonymous.Where(name => MonitorRoles.Parse(name) is null))
-            yield return $"{section}:AllowAnonymous names \"{name}\": roles are {Roles}.";
+            yield return $"{section}:AllowAnonymous names \"{name}\": the valid roles are {Roles}.";
         foreach (var fault in Notices?.Faults($"{section}:{nameof(Notices)}") ?? [])
             yield return fault;
         if (Oidc is null)
             yield break;
         if (!Uri.TryCreate(Oidc.Authority, UriKind.Absolute, out var authority) || authority.Scheme is not ("https" or "http"))
-            yield return $"{section}:Oidc:Authority is \"{Oidc.Authority}\": the address of the identity provider, for example https://login.example.org/realms/team.";
+            yield return $"{section}:Oidc:Authority is \"{Oidc.Authority}\": expected the address of the identity provider, for example https://login.example.org/realms/team.";
         else if (authority.Scheme == "http" && !authority.IsLoopback)
-            yield return $"{section}:Oidc:Authority is {authority}: it needs https, unless it is on this machine.";
+            yield return $"{section}:Oidc:Authority is {authority}: it must use https, unless it is on this machine.";
         if (string.IsNullOrWhiteSpace(Oidc.ClientId))
             yield return $"{section}:Oidc:ClientId is missing.";
         foreach (var (value, role) in Oidc.Roles.Where(pair => MonitorRoles.Parse(pair.Value) is null))
-            yield return $"{section}:Oidc:Roles:{value} is \"{role}\": roles are {Roles}.";
+            yield return $"{section}:Oidc:Roles:{value} is \"{role}\": the valid roles are {Roles}.";
     }
 
     public IEnumerable<string> Anonymous =>

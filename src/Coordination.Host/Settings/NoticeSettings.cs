@@ -38,7 +38,7 @@ internal sealed class NoticeSettings
     public IEnumerable<string> Faults(string section)
     {
         if (Line.Count == 0)
-            yield return $"{section} has nobody in line: set {section}:Line:0:Name, Url and SecretFile.";
+            yield return $"{section} has no receivers: set {section}:Line:0:Name, Url and SecretFile.";
         foreach (var receiver in Line.Where(receiver => receiver.ReadSecret() is null))
             yield return $"{section}:Line: the SecretFile of \"{receiver.Name}\" ({receiver.SecretFile}) is missing or cannot be read.";
         var options = new NoticeOptions();

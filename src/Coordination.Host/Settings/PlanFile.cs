@@ -67,7 +67,7 @@ internal static class PlanFile
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or ArgumentException)
         {
-            throw new CommandFailure(ExitCode.Usage, $"{name} has half of a character in a text (\\ud800 to \\udfff): write whole ones.");
+            throw new CommandFailure(ExitCode.Usage, $"{name} has a string with an unpaired surrogate (\\ud800 to \\udfff).");
         }
         var reading = ContractReader.Read(contract.Id, $"{contract.Minor}", message, BodyLimits.WholeMessage);
         if (reading.Ok)
@@ -95,7 +95,7 @@ internal static class PlanFile
                         {
                             Code = ReasonCode.ContractInvalid,
                             Path = $"{path}.{member.Name}",
-                            Message = "is there twice: keep one of them",
+                            Message = "appears twice: remove one of them",
                         },
                     ]
             );

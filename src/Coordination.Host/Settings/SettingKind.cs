@@ -22,7 +22,7 @@ internal static class SettingKind
     }
 
     private static string? Words(Type kind) =>
-        kind == typeof(TimeSpan) ? "a time as hours:minutes:seconds, for example 00:00:30"
+        kind == typeof(TimeSpan) ? "a duration as hours:minutes:seconds, for example 00:00:30"
         : kind == typeof(bool) ? "true or false"
         : kind == typeof(int) || kind == typeof(long) ? "a whole number"
         : kind == typeof(double) ? "a number such as 0.5"

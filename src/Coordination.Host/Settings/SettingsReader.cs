@@ -57,7 +57,7 @@ internal static class SettingsReader
             DatabasePasswordFile = Given(configuration[SettingNames.DatabasePasswordFile]),
         };
         if (settings.LogFormat is not (null or "line" or "json"))
-            problems.Add($"{SettingNames.LogFormat} (--log-format) is \"{settings.LogFormat}\": it may be line or json.");
+            problems.Add($"{SettingNames.LogFormat} (--log-format) is \"{settings.LogFormat}\": it must be line or json.");
         UnknownSettings(configuration, problems);
         Urls(settings.Urls, problems);
         Section<OutboxOptions>(configuration, SettingNames.Outbox, problems);
@@ -80,7 +80,7 @@ internal static class SettingsReader
         foreach (var child in configuration.GetSection(SettingNames.Section).GetChildren())
         {
             if (!SettingNames.All.Contains(child.Path, StringComparer.OrdinalIgnoreCase))
-                problems.Add($"{child.Path} is no setting of this program. Known are {string.Join(", ", SettingNames.All)}.");
+                problems.Add($"{child.Path} is not a known setting. Valid settings: {string.Join(", ", SettingNames.All)}.");
         }
     }
 
@@ -93,7 +93,7 @@ internal static class SettingsReader
         foreach (var child in configuration.GetSection(name).GetChildren())
         {
             if (!known.TryGetValue(child.Key, out var property))
-                problems.Add($"{child.Path} is no setting of this program. Known are {string.Join(", ", known.Keys)}.");
+                problems.Add($"{child.Path} is not a known setting. Valid settings: {string.Join(", ", known.Keys)}.");
             else if (SettingKind.Fault(property.PropertyType, child.Value) is { } fault)
             {
                 readable = false;
@@ -167,7 +167,7 @@ internal static class SettingsReader
             // Npgsql's message names the keyword or the position; a value it cannot convert might be a secret in the wrong place.
             var why = exception.Message.Contains("Keyword", StringComparison.Ordinal) ? $" {exception.Message}" : "";
             problems.Add(
-                $"{SettingNames.Database} cannot be read.{why} {Form} In such an address, a password has @ / ? # as %40 %2F %3F %23."
+                $"{SettingNames.Database} cannot be read.{why} {Form} In a URL, escape @ / ? # in the password by writing %40 %2F %3F %23."
             );
             return null;
         }

@@ -36,11 +36,11 @@ internal sealed class StrictObject
             if (!members.Contains(member.Name))
             {
                 var hint = Nearest.Hint(member.Name, members);
-                Fault(member.Name, $"is no member of {what}{hint}; it has {string.Join(", ", members)}", ReasonCode.UnknownField);
+                Fault(member.Name, $"is not a member of {what}{hint}; it has {string.Join(", ", members)}", ReasonCode.UnknownField);
             }
             else if (!found.TryAdd(member.Name, member.Value))
             {
-                Fault(member.Name, "is there twice");
+                Fault(member.Name, "appears twice");
             }
         }
     }
@@ -93,7 +93,7 @@ internal sealed class StrictObject
             if (item.ValueKind == JsonValueKind.Number && item.TryGetInt32(out var number))
                 numbers.Add(number);
             else
-                Add($"{Place(member)}[{i}]", "must be a whole number of 32 bits");
+                Add($"{Place(member)}[{i}]", "must be a 32-bit integer");
         }
         return numbers.ToImmutable();
     }
@@ -113,7 +113,7 @@ internal sealed class StrictObject
             return absent;
         if (value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number))
             return number;
-        Fault(member, "must be a whole number of 32 bits");
+        Fault(member, "must be a 32-bit integer");
         return absent;
     }
 
@@ -157,7 +157,7 @@ internal sealed class StrictObject
         )
             return time;
         if (!HasFault(member))
-            Fault(member, "must be a time with its zone, for example 2026-01-01T00:00:00Z");
+            Fault(member, "must be a timestamp with a time zone, for example 2026-01-01T00:00:00Z");
         return null;
     }
 
@@ -200,7 +200,7 @@ internal sealed class StrictObject
         }
         catch (InvalidOperationException)
         {
-            Add(place, "has half of a surrogate pair: write whole characters");
+            Add(place, "contains an unpaired surrogate, which is not valid Unicode");
             return null;
         }
     }

@@ -23,7 +23,7 @@ internal static class BrokerProbe
             VirtualHost = address.VirtualHost,
             RequestedConnectionTimeout = PerLook,
             AutomaticRecoveryEnabled = false,
-            ClientProvidedName = "coordination: looking whether the broker answers",
+            ClientProvidedName = "coordination: connectivity check",
         };
         using var certificate = settings.BrokerCertificateFile is { } file ? BrokerCertificate.OfProcess(file) : null;
         if (certificate is not null)
@@ -60,7 +60,7 @@ internal static class BrokerProbe
                 new CommandFailure(
                     ExitCode.WrongCredentials,
                     $"{Server(settings)} refuses user \"{settings.Broker!.User}\": {OneLine(refused.Message)} "
-                        + $"Check {SettingNames.Broker} (--broker) or the file {SettingNames.BrokerPasswordFile} names."
+                        + $"Check {SettingNames.Broker} (--broker) or the file named by {SettingNames.BrokerPasswordFile}."
                 )
             );
         }
@@ -81,7 +81,7 @@ internal static class BrokerProbe
         // A broker that starts takes the connection and says nothing.
         return new Finding.Away(
             causes[^1] is EndOfStreamException || causes[^1].Message.StartsWith("Pipe is completed", StringComparison.Ordinal)
-                ? "it ends the connection; it may be starting"
+                ? "it closed the connection; it may be starting"
                 : OneLine(causes[^1].Message)
         );
     }

@@ -31,7 +31,7 @@ internal static class DatabaseProbe
         }
         catch (NpgsqlException exception) when (exception.Message.StartsWith("No password", StringComparison.Ordinal))
         {
-            return Credentials(settings, "a password is asked for and none is given");
+            return Credentials(settings, "the server requires a password, but none is configured");
         }
         catch (Exception exception) when (exception is NpgsqlException or TimeoutException or System.Net.Sockets.SocketException)
         {
@@ -65,7 +65,7 @@ internal static class DatabaseProbe
             new CommandFailure(
                 ExitCode.WrongCredentials,
                 $"{Server(settings)} refuses user \"{settings.Database!.Username}\": {why}. "
-                    + $"Check {SettingNames.Database} (--database) or the file {SettingNames.DatabasePasswordFile} names."
+                    + $"Check {SettingNames.Database} (--database) or the file named by {SettingNames.DatabasePasswordFile}."
             )
         );
 }

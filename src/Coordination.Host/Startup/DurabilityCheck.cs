@@ -48,7 +48,7 @@ internal static class DurabilityCheck
         {
             throw new CommandFailure(
                 ExitCode.Usage,
-                $"PostgreSQL at {database} runs with synchronous_commit=off: it confirms commits that a crash takes back. "
+                $"PostgreSQL at {database} runs with synchronous_commit=off: a crash can lose commits that it has confirmed. "
                     + "Set it to on for the server, the database or the role (ALTER ROLE ... SET synchronous_commit = on)."
             );
         }
@@ -57,7 +57,7 @@ internal static class DurabilityCheck
         if (fsync is "off" || fullPageWrites is "off")
         {
             weak.Add(
-                $"PostgreSQL at {database} runs with fsync={fsync}, full_page_writes={fullPageWrites}: a crash of its machine may destroy the database. For tests only."
+                $"PostgreSQL at {database} runs with fsync={fsync}, full_page_writes={fullPageWrites}: a crash of its machine may destroy the database. Use these settings only for tests."
             );
         }
 
@@ -82,7 +82,7 @@ internal static class DurabilityCheck
         return Version.TryParse(version?.Split('-', '+')[0], out var number) && number < new Version(3, 10)
             ? new CommandFailure(
                 ExitCode.Usage,
-                $"{broker} is version {version}: its quorum queues may drop what they dead-letter. 3.10 is the least, 4 what is tested most."
+                $"{broker} is version {version}: its quorum queues may drop what they dead-letter. Use 3.10 or later; version 4 is tested most."
             )
             : null;
     }

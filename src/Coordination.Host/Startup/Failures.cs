@@ -26,15 +26,15 @@ internal static class Failures
             ),
             PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } refused => new(
                 ExitCode.Failed,
-                $"The database user may not do this: {refused.MessageText}. Where the settings are a team's, take those of the host."
+                $"The database user lacks a privilege: {refused.MessageText}. If these are a team's settings, use the host's instead."
             ),
             PostgresException { SqlState: PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable } => new(
                 ExitCode.Failed,
-                "Running work holds what this command changes in the database: nothing was changed there. Run the same command again."
+                "Running work has locked the rows that this command changes, so they were not changed. Run the same command again."
             ),
             PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } => new(
                 ExitCode.Unreachable,
-                "The database is read-only at the moment: nothing was changed. Try again when it takes changes."
+                "The database is currently read-only, so nothing was changed. Try again when it accepts writes."
             ),
             NpgsqlException { InnerException: SocketException or TimeoutException or IOException } gone => new(
                 ExitCode.Unreachable,

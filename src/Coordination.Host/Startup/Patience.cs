@@ -33,7 +33,7 @@ internal sealed class Patience(TimeSpan? limit, TimeProvider time, Action<string
             {
                 case Finding.Answers:
                     if (said is not null)
-                        say($"{server} answers after {waited.TotalSeconds:0} s.");
+                        say($"{server} answered after {waited.TotalSeconds:0} s.");
                     return;
                 case Finding.Refused refused:
                     throw refused.Failure;
@@ -41,7 +41,7 @@ internal sealed class Patience(TimeSpan? limit, TimeProvider time, Action<string
                     throw new CommandFailure(ExitCode.Unreachable, $"{server} did not answer within {most.TotalSeconds:0.#} s: {away.Why}");
                 case Finding.Away away when said is null || waited - said >= Reminder:
                     said = waited;
-                    say($"Waiting for {server}: {away.Why}{(limit is null ? " (Ctrl+C ends this)" : "")}");
+                    say($"Waiting for {server}: {away.Why}{(limit is null ? " (press Ctrl+C to cancel)" : "")}");
                     break;
             }
             var left = limit is { } bound ? bound - waited : Pause;

@@ -19,22 +19,22 @@ internal static class StopCommands
         var kind = new Argument<string>("WHAT")
         {
             Description =
-                "everything, tenant, owner (of agent types), agent, tool, model (or its endpoint or provider), run, or tree: a run with all above and below it.",
+                "everything, tenant, owner (of agent types), agent, tool, model (or its endpoint or provider), run, or tree (a run with its ancestors and all their child runs).",
         };
         kind.AcceptOnlyFromAmong(Kinds);
         kind.HelpName = "WHAT";
         var name = new Argument<string?>("NAME")
         {
-            Description = "The name, or the run's id or its beginning.",
+            Description = "The name of the target, or a run's id or a prefix of it.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var note = new Option<string?>("--note") { Description = "Why, for others to read.", HelpName = "TEXT" };
+        var note = new Option<string?>("--note") { Description = "The reason, which is shown with the stop.", HelpName = "TEXT" };
         var length = new Option<long?>("--for")
         {
-            Description = "Ends by itself after so long: 1 to 31536000.",
+            Description = "Resume automatically after this many seconds, 1 to 31536000.",
             HelpName = "SECONDS",
         }.Within(1, 31_536_000, "--for must be from 1 to 31536000 seconds.");
-        var command = new Command("stop", "Let agents begin no effect and no model call, until the stop is ended.")
+        var command = new Command("stop", "Pause effects and model calls until `coordination resume`.")
         {
             kind,
             name,
@@ -81,8 +81,8 @@ internal static class StopCommands
         {
             (Everything, null) => null,
             (Everything, _) => "A stop of everything takes no name.",
-            (_, null) => $"Which {kind}? For example: coordination stop {kind} NAME",
-            ("run" or "tree", _) when !RunReference.IsValid(name) => $"'{name}' is no run's id.",
+            (_, null) => $"The name of the {kind} is missing. Usage: coordination stop {kind} NAME",
+            ("run" or "tree", _) when !RunReference.IsValid(name) => $"'{name}' is not a run id.",
             _ => null,
         };
         if (fault is not null)
@@ -114,18 +114,18 @@ internal static class StopCommands
     {
         var until = stopped.Stop.EndsAt is { } end ? $" It ends at {Output.When(end)}." : "";
         output.Line(
-            $"Stopped: {Covered(stopped.Stop)}. Nothing of it begins any more.{until} To let it go on: coordination resume {stopped.Stop.Id}"
+            $"Stopped: {Covered(stopped.Stop)}. No new call that it covers will start.{until} To resume: coordination resume {stopped.Stop.Id}"
         );
         if (stopped.Stop.Covers.StartsWith("run:", StringComparison.Ordinal))
-            output.Line($"Runs that it has called go on. To stop them, too: coordination stop tree {stopped.Stop.RunId}");
+            output.Line($"Its child runs continue. To stop them too: coordination stop tree {stopped.Stop.RunId}");
         if (stopped.Warning is { } warning)
             output.Line(warning);
         if (stopped.Calls.Count == 0)
         {
-            output.Line("No call is under way.");
+            output.Line("No call is in flight.");
             return;
         }
-        output.Line("These calls had begun and may still reach their target:");
+        output.Line("These calls had already started and may still reach their targets:");
         var table = Output.Table("run", "step", "call", "since", "worker", "key");
         foreach (var call in stopped.Calls)
             table.AddTextRow($"{call.RunId}", call.StepId, call.Tool, Output.When(call.Since), call.Worker, call.Key);
@@ -134,8 +134,8 @@ internal static class StopCommands
 
     private static Command Resume(Terminal terminal)
     {
-        var id = new Argument<string>("STOP") { Description = "The stop's id or its beginning, from `stops`, or all." };
-        var command = new Command("resume", "End a stop: what it held goes on, slowly at first.") { id }.WithExamples(
+        var id = new Argument<string>("STOP") { Description = "The stop's id or a prefix of it, from `stops`, or all." };
+        var command = new Command("resume", "End a stop. The paused work resumes gradually.") { id }.WithExamples(
             "coordination resume 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
             "coordination resume all"
         );
@@ -148,14 +148,14 @@ internal static class StopCommands
                 if (given != "all" && !RunReference.IsValid(given))
                     throw new CommandFailure(
                         ExitCode.Usage,
-                        $"'{given}' is no stop's id: `coordination stops` shows them, and `all` ends every one."
+                        $"'{given}' is not a stop id. Use an id from `coordination stops`, or `all` to end every stop."
                     );
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (stops, ended) = (await office.Stops.ListAsync(cancellationToken: cancellationToken), new List<FleetStop>());
                 if (given != "all")
                     stops = [.. stops.Where(stop => $"{stop.Id}".StartsWith(given, StringComparison.OrdinalIgnoreCase))];
                 if (given != "all" && stops.Count > 1)
-                    throw new CommandFailure(ExitCode.Usage, $"Several stops have an id that begins with {given}: give more of it.");
+                    throw new CommandFailure(ExitCode.Usage, $"Several stop ids begin with {given}. Give a longer prefix.");
                 foreach (var stop in stops)
                 {
                     if (await office.Stops.ResumeAsync(stop.Id, Environment.UserName, cancellationToken))
@@ -165,12 +165,12 @@ internal static class StopCommands
                     }
                 }
                 if (ended.Count == 0 && given != "all")
-                    throw new CommandFailure(ExitCode.NotFound, $"There is no stop {given} in force.");
+                    throw new CommandFailure(ExitCode.NotFound, $"There is no active stop {given}.");
                 invocation.Output.Show(
                     new { ended = ended.Select(stop => stop.Id) },
                     _ =>
                         invocation.Output.Line(
-                            ended.Count == 0 ? "Nothing was stopped." : $"Goes on: {string.Join(", ", ended.Select(Covered))}."
+                            ended.Count == 0 ? "Nothing was stopped." : $"Resumed: {string.Join(", ", ended.Select(Covered))}."
                         )
                 );
                 return ExitCode.Ok;
@@ -181,7 +181,7 @@ internal static class StopCommands
 
     private static Command List(Terminal terminal)
     {
-        var all = new Option<bool>("--all") { Description = "Those that have ended, too." };
+        var all = new Option<bool>("--all") { Description = "Include stops that have ended." };
         var command = new Command("stops", "Show what is stopped, by whom and why.") { all }.WithExamples("coordination stops");
         Invocation.Attach(
             command,
@@ -206,7 +206,7 @@ internal static class StopCommands
                                 $"{stop.Id}"
                             );
                         }
-                        invocation.Output.Table(table, stops.Count, int.MaxValue, "stop is in force");
+                        invocation.Output.Table(table, stops.Count, int.MaxValue, "stop is active");
                     }
                 );
                 return ExitCode.Ok;

@@ -10,7 +10,7 @@ internal static class TimersCommand
 {
     public static Command Build(Terminal terminal)
     {
-        return new Command("timers", "Show, move and cancel timers: messages with a due time.")
+        return new Command("timers", "Show, reschedule and cancel timers (scheduled messages).")
         {
             List(terminal),
             Move(terminal),
@@ -22,7 +22,7 @@ internal static class TimersCommand
     {
         var run = CommonOptions.Run();
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "Pending timers in the order they are due.") { run, limit }.WithExamples(
+        var command = new Command("list", "List pending timers, earliest first.") { run, limit }.WithExamples(
             "coordination timers list",
             "coordination timers list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
         );
@@ -68,13 +68,13 @@ internal static class TimersCommand
     private static Command Move(Terminal terminal)
     {
         var token = Token();
-        var seconds = new Argument<long>("SECONDS") { Description = "From now, 0 to 2592000 (30 days)." }.Within(
+        var seconds = new Argument<long>("SECONDS") { Description = "The delay from now, 0 to 2592000 (30 days)." }.Within(
             0,
             2_592_000,
             "SECONDS must be from 0 to 2592000 (30 days)."
         );
         var note = Note();
-        var command = new Command("move", "Give a timer another due time.") { token, seconds, note }.WithExamples(
+        var command = new Command("move", "Reschedule a timer.") { token, seconds, note }.WithExamples(
             "coordination timers move 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 0 --note \"the provider is back\""
         );
         Invocation.Attach(
@@ -145,5 +145,5 @@ internal static class TimersCommand
 
     private static Argument<Guid> Token() => CommonOptions.Id("TOKEN", "The timer's token, from `timers list`.");
 
-    private static Option<string?> Note() => new("--note") { Description = "Why, for the record.", HelpName = "TEXT" };
+    private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 }

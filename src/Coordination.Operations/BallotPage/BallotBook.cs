@@ -59,7 +59,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 (
                     new BallotStory(opening, [.. record.Take(known)]),
                     lines.Count > MostLines
-                        ? $"Longer than {MostLines} lines: verify it with `coordination ballots verify {id}`."
+                        ? $"The record has more than {MostLines} lines. Verify it with `coordination ballots verify {id}`."
                         : BallotAudit.Faults(lines, last).FirstOrDefault()
                 )
         );
@@ -161,7 +161,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 Offer(
                     OperationKind.BallotReport,
                     viewer,
-                    story?.Reported is { } right ? $"{right} was reported before; it counts once." : null
+                    story?.Reported is { } right ? $"{right} was already reported. Only the first report counts." : null
                 ),
             ]
         : ballot.Status == "people"
@@ -170,8 +170,8 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 Offer(
                     OperationKind.BallotAnswer,
                     viewer,
-                    opening.IsVoter(viewer.Name, user: null) ? "A voter cannot decide in the place of people."
-                        : story?.HasAnswered(viewer.Name) is true ? "You have answered: one answer a person."
+                    opening.IsVoter(viewer.Name, user: null) ? "A voter of this ballot cannot also answer it as a person."
+                        : story?.HasAnswered(viewer.Name) is true ? "You have already answered. Each person can answer once."
                         : null
                 ),
                 Offer(OperationKind.BallotCancel, viewer, null),

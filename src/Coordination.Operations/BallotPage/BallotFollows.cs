@@ -19,8 +19,8 @@ internal static class BallotFollows
         {
             // Asked before a step, the first option is the one that allows it; asked between answers of several agents, each option is an answer.
             said[option] =
-                step.AsksSeveral ? $"This answer becomes the result of '{stepId}', and the run goes on with it."
-                : option == options[0] ? $"'{stepId}' is carried out, and the run goes on."
+                step.AsksSeveral ? $"This answer becomes the result of '{stepId}', and the run continues with it."
+                : option == options[0] ? $"'{stepId}' is executed, and the run continues."
                 : not;
         }
         said[""] = not;
@@ -30,12 +30,12 @@ internal static class BallotFollows
     private static string Not(RunFile run, PlanStepRow step)
     {
         var done = run.Steps.Where(row => row.Status == StepWords.Done).Select(row => row.StepId).ToHashSet(StringComparer.Ordinal);
-        var start = $"'{step.StepId}' is not carried out";
-        return step.Optional ? $"{start}. The plan can do without it, and the run goes on."
+        var start = $"'{step.StepId}' is not executed";
+        return step.Optional ? $"{start}. The step is optional, so the run continues."
             : run.Plan.Any(other => other.Pivot && done.Contains(other.StepId))
-                ? $"{start}. The run is past the point of no return: it goes on with what does not need this step, and ends as completed in part."
+                ? $"{start}. The run has passed its pivot, so it continues with the steps that do not depend on this one and ends as partially completed."
             : run.Plan.Any(other => other.UndoneBy is not null && done.Contains(other.StepId))
-                ? $"{start}: the run fails, and what was done before is undone."
+                ? $"{start}: the run fails, and its completed steps are compensated."
             : $"{start}: the run fails.";
     }
 }

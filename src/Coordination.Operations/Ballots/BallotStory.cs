@@ -147,10 +147,10 @@ internal sealed class BallotStory
             return (name, recorded.Detail);
         if (standing[recorded.Cast.Voter] is var counts && counts.Line != line.Seq)
             return counts.Round > recorded.Cast.Round
-                ? ("superseded", $"The vote of round {counts.Round} counts: it names something nobody had named before.")
+                ? ("superseded", $"The vote of round {counts.Round} counts: it cites evidence that no voter had cited before.")
                 : (
                     "talked-round",
-                    $"Without a reference nobody had named before, the vote of round {counts.Round} counts and this one does not."
+                    $"This vote cites no evidence that is new to the ballot, so the vote of round {counts.Round} counts instead."
                 );
         var ballot = opening.Ballot(opening.Seats.Length, deadlinePassed: false);
         return (name, recorded.Detail ?? Reasons.Remark(ballot, Kept(recorded.Cast, line.Seq).ToVote(), recorded.Treatment));

@@ -7,11 +7,11 @@ internal static class BallotWords
         (ballot.DecidedBy, ballot.Option) switch
         {
             ("people", { } option) => $"{(ballot.People > 1 ? "people" : "a person")} decided '{option}'",
-            ("people", null) => $"{(ballot.People > 1 ? "people" : "a person")} decided that nothing may be done",
+            ("people", null) => $"{(ballot.People > 1 ? "people" : "a person")} rejected all options",
             ("arbiter", { } option) => $"the arbiter decided '{option}'",
-            ("safe-option", { } option) => $"the voters did not decide, so it was the safe option '{option}'",
+            ("safe-option", { } option) => $"the voters did not decide, so the safe option '{option}' was chosen",
             ("votes", { } option) => $"the voters decided '{option}'",
-            (_, { } option) => $"it was decided '{option}'",
-            _ => "nothing was decided, so nothing may be done",
+            (_, { } option) => $"the decision was '{option}'",
+            _ => "nothing was decided, so no option is approved",
         };
 }

@@ -74,17 +74,17 @@ internal static class Flips
         result.Outcome switch
         {
             BallotOutcome.Vetoed => "it would have been vetoed",
-            BallotOutcome.DissentEscalated => $"dissent would have taken {result.Leading} to people",
+            BallotOutcome.DissentEscalated => $"dissent would have escalated {result.Leading} to people",
             _ when others > 0 && !(result.Outcome == BallotOutcome.Decided && result.Tally.Values.Count(votes => votes > 0) == 1) =>
                 $"the other {others} voters would have been asked",
             BallotOutcome.Decided => $"{result.Option} would have been decided",
             BallotOutcome.NoQuorum => "too few would have voted: no quorum",
-            _ => "no option would have had enough: split",
+            _ => "no option would have had enough votes: split",
         };
 
     private static string Sentence(string voter, string? was, IReadOnlyList<string> now, string ending) =>
         was is null
-            ? $"With {Either(now)} from {voter}, who was silent, {ending}."
+            ? $"With {Either(now)} from {voter}, who did not vote, {ending}."
             : $"With {Either(now)} from {voter} instead of {was}, {ending}.";
 
     private static string Either(IReadOnlyList<string> words) =>

@@ -13,21 +13,21 @@ internal static class RuleWords
         string?[] sentences =
         [
             Quorum(rule, ballot),
-            rule.Diversity > 1 ? $"Voters of at least {rule.Diversity} model families have to be for it." : null,
+            rule.Diversity > 1 ? $"Voters of at least {rule.Diversity} model families must support the option." : null,
             Vetoes(ballot),
             ballot.Electorate.Any(e => e.IsExpertFor(ballot.Flags))
-                ? $"Dissent of an expert for {string.Join(" or ", opening.Flags)} goes to people."
+                ? $"Dissent by an expert in {string.Join(" or ", opening.Flags)} is escalated to people."
                 : null,
-            rule.ConfidenceFloor > 0 ? $"A vote less than {Percent(rule.ConfidenceFloor)} sure counts as an abstention." : null,
+            rule.ConfidenceFloor > 0 ? $"A vote with a confidence below {Percent(rule.ConfidenceFloor)} is an abstention." : null,
             opening.Panels.Length > 1
-                ? $"{string.Join(", then ", opening.Panels)} voters are asked, more only where those before are not of one mind."
+                ? $"{string.Join(", then ", opening.Panels)} voters are asked; more are asked only if the earlier ones disagree."
                 : null,
             opening.Policy.DebateRounds > 0
                 ? $"After a split there {(opening.Policy.DebateRounds == 1 ? "is 1 round" : $"are up to {opening.Policy.DebateRounds} rounds")} of debate."
                 : null,
             opening.Policy.Signed ? "Votes are signed." : null,
             opening.Policy.Approval
-                ? $"What the voters decide {(opening.Policy.People == 1 ? "a person approves" : $"{opening.Policy.People} people approve")}."
+                ? $"The voters' decision needs the approval of {(opening.Policy.People == 1 ? "a person" : $"{opening.Policy.People} people")}."
                 : null,
             Otherwise(opening),
         ];
@@ -54,7 +54,7 @@ internal static class RuleWords
         {
             QuorumKind.Majority => $"Majority: an option needs more than half of {n} voters: {needed}.",
             QuorumKind.TwoThirds => $"Two thirds: an option needs more than two thirds of {n} voters: {needed}.",
-            QuorumKind.Unanimity => $"Unanimity: all {n} voters have to be for an option.",
+            QuorumKind.Unanimity => $"Unanimity: all {n} voters must vote for the same option.",
             QuorumKind.Byzantine =>
                 $"Byzantine: an option needs {needed} of {n} voters, so that it holds even if {Sagas.Consensus.Quorum.Liars(n)} of them lie.",
             _ => $"{needed} of {n}: an option needs {needed} voters, and more than any other.",
@@ -63,21 +63,21 @@ internal static class RuleWords
 
     private static string? Vetoes(Ballot ballot) =>
         ballot.Electorate.Where(ballot.MayVeto).Select(e => e.Voter).ToArray() is [_, ..] holders
-            ? $"{string.Join(", ", holders)} may veto, with a reason and evidence{(ballot.Rule.SilentVeto == SilentVeto.Escalate ? ", and must be heard" : "")}."
+            ? $"{string.Join(", ", holders)} may veto, with a reason and evidence{(ballot.Rule.SilentVeto == SilentVeto.Escalate ? ", and must vote" : "")}."
             : null;
 
     private static string Otherwise(BallotOpening opening)
     {
         var (split, few) = (Fallen(opening, opening.Policy.OnSplit), Fallen(opening, opening.Policy.OnNoQuorum));
-        return split == few ? $"Where the voters do not decide, {split}." : $"After a split {split}; where too few vote, {few}.";
+        return split == few ? $"If the voters do not decide, {split}." : $"After a split, {split}; if too few vote, {few}.";
     }
 
     private static string Fallen(BallotOpening opening, Fallback fallback) =>
         fallback switch
         {
-            Fallback.SafeOption when opening.SafeOption is { } safe => $"it is {safe}",
-            Fallback.ExtendThenSafeOption when opening.SafeOption is { } safe => $"they get their time once more, then it is {safe}",
-            Fallback.ExtendThenPeople or Fallback.ExtendThenSafeOption => "they get their time once more, then people are asked",
+            Fallback.SafeOption when opening.SafeOption is { } safe => $"the safe option {safe} is chosen",
+            Fallback.ExtendThenSafeOption when opening.SafeOption is { } safe => $"the deadline is extended once, then {safe} is chosen",
+            Fallback.ExtendThenPeople or Fallback.ExtendThenSafeOption => "the deadline is extended once, then people are asked",
             Fallback.Arbiter when opening.Arbiter is { } arbiter => $"{arbiter.Elector.Voter} decides",
             _ => "people are asked",
         };

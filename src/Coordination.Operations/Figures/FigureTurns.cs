@@ -50,7 +50,7 @@ internal sealed partial class FigureTurns(IProjectionLink link, AgentReads agent
     [LoggerMessage(
         7206,
         LogLevel.Warning,
-        "Figures over time are not counted for now; in a minute it is tried again, and nothing is left out"
+        "Updating the monitor's statistics failed. The update is retried in a minute, and no data is lost"
     )]
     private partial void LogFailed(Exception error);
 }

@@ -36,7 +36,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     public async Task<(IReadOnlyList<QueueFlow>? Queues, string? Note)> LookAsync(CancellationToken cancellationToken)
     {
         if (Settings() is not { } settings)
-            return (null, "There is no broker: messages stay in this process, or it does not say where its broker is.");
+            return (null, "No broker is configured in this process, so there are no queue statistics.");
         await Task.WhenAny(Watched(settings), Task.Delay(FirstLook, time, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
         return (state.Queues, state.Note);
@@ -99,7 +99,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
                     connection = null;
                     if (state.Queues is not null || !asked.Task.IsCompleted)
                         Unanswered(log, error);
-                    state = new(null, "The broker does not answer; the rest is as it is.");
+                    state = new(null, "The broker does not respond. The other data is current.");
                 }
                 asked.TrySetResult();
                 await Task.Delay(Pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -189,7 +189,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
         }
     }
 
-    [LoggerMessage(7110, LogLevel.Warning, "The broker does not say what waits in its queues; the monitor shows the rest")]
+    [LoggerMessage(7110, LogLevel.Warning, "Reading queue statistics from the broker failed; the monitor omits them")]
     private static partial void Unanswered(ILogger logger, Exception exception);
 
     private sealed record State(IReadOnlyList<QueueFlow>? Queues, string? Note);

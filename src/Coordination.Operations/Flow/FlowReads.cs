@@ -20,7 +20,7 @@ internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, IServic
             ? new HostFlow(
                 "outbox",
                 "late",
-                $"The oldest due message waits for {(now - due).TotalSeconds:F0} s: is the broker up, and a host running?"
+                $"The oldest due message has waited for {(now - due).TotalSeconds:F0} s. Check that the broker and a host are running."
             )
             : new HostFlow("outbox", "ok", null);
 
@@ -31,13 +31,13 @@ internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, IServic
             yield return new HostFlow(
                 "receiving here",
                 "late",
-                string.Join(' ', deaf.Select(pair => $"Endpoint {pair.Key} receives nothing: {pair.Value}"))
+                string.Join(' ', deaf.Select(pair => $"Endpoint {pair.Key} is not receiving: {pair.Value}"))
             );
         if (services.GetService<OutboxDelivery>()?.Refusing is { Count: > 0 } refusing)
             yield return new HostFlow(
                 "sending here",
                 "late",
-                $"Messages wait for destinations that take none: {string.Join(", ", refusing)}."
+                $"Messages are waiting for destinations that reject them: {string.Join(", ", refusing)}."
             );
     }
 }

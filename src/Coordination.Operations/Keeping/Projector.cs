@@ -100,15 +100,15 @@ internal sealed partial class Projector(
         }
     }
 
-    [LoggerMessage(7201, LogLevel.Debug, "The list of runs is kept by this process from position {Position}; complete: {Filled}")]
+    [LoggerMessage(7201, LogLevel.Debug, "This process maintains the run list from position {Position}; complete: {Filled}")]
     private partial void LogKept(long position, bool filled);
 
-    [LoggerMessage(7202, LogLevel.Debug, "The list of runs begins anew: all runs are projected, the newest first")]
+    [LoggerMessage(7202, LogLevel.Debug, "Rebuilding the run list: all runs are projected, newest first")]
     private partial void LogBegun();
 
-    [LoggerMessage(7203, LogLevel.Information, "The list of runs: about {Runs} earlier runs projected, back to {AcceptedAt}, {State}")]
+    [LoggerMessage(7203, LogLevel.Information, "Run list: about {Runs} earlier runs projected, back to {AcceptedAt}, {State}")]
     private partial void LogFilling(long runs, DateTimeOffset? acceptedAt, string state);
 
-    [LoggerMessage(7204, LogLevel.Warning, "The list of runs is not kept up to date by this process for now; it tries again")]
+    [LoggerMessage(7204, LogLevel.Warning, "This process failed to update the run list and will retry")]
     private partial void LogLost(Exception error);
 }

@@ -149,10 +149,10 @@ internal sealed partial class MatterWatch(
 
     private static string Bounded(string text) => text.Length > MostText ? text[..MostText] + "…" : text;
 
-    [LoggerMessage(7207, LogLevel.Warning, "What needs a person could not be looked at or told; trying again")]
+    [LoggerMessage(7207, LogLevel.Warning, "Checking for alerts or sending notifications failed; retrying")]
     private partial void LogFailed(Exception error);
 
-    [LoggerMessage(7208, LogLevel.Warning, "{Receiver} was not told what needs a person, try {Tries}: {Why}. It is tried again for a day")]
+    [LoggerMessage(7208, LogLevel.Warning, "Notifying {Receiver} failed on attempt {Tries}: {Why}. Delivery is retried for a day")]
     private partial void LogUndelivered(string receiver, int tries, string why);
 
     /// <summary>What a receiver gets.</summary>

@@ -9,7 +9,7 @@ namespace Coordination.Monitor;
 internal sealed class AnswerClaims(IUnitOfWorkFactory units)
 {
     /// <summary>Said to whoever comes second.</summary>
-    public const string Taken = "Somebody has just answered it. Look again in a moment: what came of that answer is shown then.";
+    public const string Taken = "Another answer was just submitted. Check again in a moment to see its result.";
 
     private static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(5);
     private readonly SqlDialect sql = units.Dialect;

@@ -69,7 +69,7 @@ internal abstract class BallotAct(BallotClient ballots, AnswerClaims claims) : O
     protected static string? NoOption(BallotInfo ballot, string option) =>
         ballot.Options.Contains(option, StringComparer.Ordinal)
             ? null
-            : $"'{option}' is none of the options: {string.Join(", ", ballot.Options)}.";
+            : $"'{option}' is not one of the options: {string.Join(", ", ballot.Options)}.";
 }
 
 /// <summary>A person's answer to a ballot the voters could not decide.</summary>
@@ -80,9 +80,9 @@ internal sealed class AnswerBallotAct(BallotClient ballots, AnswerClaims claims)
     protected override string Will(BallotInfo ballot, OperationRequest request) =>
         Option(request) is { } option
             ? ballot.People == 2
-                ? $"say {option}; two people have to agree"
+                ? $"answer {option}; two people have to agree"
                 : $"decide: {option}"
-            : "decide: nothing may be done";
+            : "decide: reject all options";
 
     protected override async Task<string?> RefusalAsync(
         BallotInfo ballot,
@@ -92,16 +92,16 @@ internal sealed class AnswerBallotAct(BallotClient ballots, AnswerClaims claims)
     )
     {
         if (ballot.Status != "people")
-            return $"Ballot {ballot.BallotId} is {ballot.Status}: nobody is asked.";
+            return $"Ballot {ballot.BallotId} is {ballot.Status} and takes no answer.";
         if (Option(request) is { } option && NoOption(ballot, option) is { } none)
             return none;
         if (PersonName.IsSame(ballot.Requester, viewer.Name))
-            return "Whoever asked for a decision does not make it: somebody else has to answer.";
+            return "The requester of a decision cannot make it. Another person must answer.";
         var record = await RecordAsync(ballot, cancellationToken);
         if (record is [{ Opening: { } opening }, ..] && opening.IsVoter(viewer.Name, user: null))
-            return "A voter cannot decide in the place of people.";
+            return "A voter of this ballot cannot also answer it as a person.";
         return record.Any(line => line.Answer is { Refusal: null } answer && PersonName.IsSame(answer.Person, viewer.Name))
-            ? "You have answered it; an answer counts once a person."
+            ? "You have already answered. Each person can answer once."
             : null;
     }
 
@@ -130,7 +130,7 @@ internal sealed class ReportBallotAct(BallotClient ballots, AnswerClaims claims)
     public override string Kind => OperationKind.BallotReport;
 
     protected override string Will(BallotInfo ballot, OperationRequest request) =>
-        $"record that {request.Parameters.Right} was right; later ballots weigh their voters by it";
+        $"record that {request.Parameters.Right} was right; later ballots use this to weight their voters";
 
     protected override async Task<string?> RefusalAsync(
         BallotInfo ballot,
@@ -144,7 +144,7 @@ internal sealed class ReportBallotAct(BallotClient ballots, AnswerClaims claims)
         if (NoOption(ballot, request.Parameters.Right!) is { } none)
             return none;
         var before = (await RecordAsync(ballot, cancellationToken)).FirstOrDefault(line => line.Kind == BallotRecordKind.Outcome);
-        return before is null ? null : $"Ballot {ballot.BallotId}: an outcome was reported before and counts once ({before.Note}).";
+        return before is null ? null : $"Ballot {ballot.BallotId}: an outcome was already reported ({before.Note}).";
     }
 
     protected override string Subject(BallotInfo ballot, Viewer viewer) => $"ballot:{ballot.BallotId}:outcome";
@@ -165,7 +165,7 @@ internal sealed class CancelBallotAct(BallotClient ballots, AnswerClaims claims)
 {
     public override string Kind => OperationKind.BallotCancel;
 
-    protected override string Will(BallotInfo ballot, OperationRequest request) => "end it without a decision: nothing may be done";
+    protected override string Will(BallotInfo ballot, OperationRequest request) => "end it without approving any option";
 
     protected override Task<string?> RefusalAsync(
         BallotInfo ballot,

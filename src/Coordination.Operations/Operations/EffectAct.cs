@@ -30,7 +30,7 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
                 Refusal =
                     meant.Count == 0
                         ? $"Run {id} has no effect {target.Effect}."
-                        : $"{meant.Count} effects begin with {target.Effect}: give more of the key.",
+                        : $"{meant.Count} effect keys begin with {target.Effect}. Give a longer prefix.",
             };
         }
         var asked = await StepQuestion.OfAsync(reads, id, effect.StepId, cancellationToken);
@@ -45,9 +45,9 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
             Problems = Problems(request.Parameters, asked),
             Refusal =
                 run.IsOver && LeftEffects.IsInDoubt(effect.Status) ? null
-                : effect.Status != "indoubt" ? $"Effect {effect.Tool} ({effect.Key}) is {effect.Status}: nobody is asked about it."
+                : effect.Status != "indoubt" ? $"Effect {effect.Tool} ({effect.Key}) is {effect.Status}, not in doubt."
                 : asked?.QuestionId != effect.QuestionId
-                    ? $"The run does not wait for this now: it is {run.Status}. Ask again when it is over."
+                    ? $"The run is {run.Status} and is not waiting for this effect. Try again after the run has ended."
                 : null,
             Before = Json(new { status = effect.Status, calls = effect.Calls }),
             After =
@@ -73,11 +73,11 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
         {
             claims.Take(work, $"effect:{effect.Key}:{effect.Calls}", viewer);
             await runs.SettleAsync(work, run.Tenant, effect, word, viewer.Name, cancellationToken);
-            return given.Verdict == "compensate" ? "given up; what the run has done is undone" : $"{given.Verdict}; written down";
+            return given.Verdict == "compensate" ? "given up; compensation requested" : $"{given.Verdict}; recorded";
         }
         claims.Take(work, asked!.Subject, viewer);
         runs.Answer(work, run.RunId, run.Tenant, effect.StepId, effect.QuestionId, word, viewer.Name);
-        return $"{given.Verdict}; step {effect.StepId} goes on";
+        return $"{given.Verdict}; step {effect.StepId} continues";
     }
 
     /// <summary>What the step would say of the result. It would ask again: better to hear it now.</summary>
@@ -93,7 +93,7 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
                 new BodyProblem(
                     "RESULT_MISSING",
                     "parameters.result",
-                    $"The call returns something, and the step goes on with it: give it as result, for example {JsonShape.Example(schema)}."
+                    $"The step needs the call's return value to continue. Give it as the result, for example {JsonShape.Example(schema)}."
                 ),
             ]
             : [];
@@ -102,12 +102,12 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
     private static string Will(string? verdict, bool isOver) =>
         verdict switch
         {
-            "happened" when isOver => "take it as done, for the record",
-            "did-not-happen" when isOver => "take it as not done, for the record",
-            "compensate" when isOver => "give the step up and undo what its run has done",
-            "happened" => "take it as done, and go on with the step",
-            "did-not-happen" => "take it as not done; the step may do it again",
-            "compensate" => "give the step up and undo the run",
+            "happened" when isOver => "record that the effect happened",
+            "did-not-happen" when isOver => "record that the effect did not happen",
+            "compensate" when isOver => "give up the step and compensate its run",
+            "happened" => "record that the effect happened, and continue the step",
+            "did-not-happen" => "record that the effect did not happen; the step may repeat the call",
+            "compensate" => "fail the step and compensate the run",
             _ => "",
         };
 

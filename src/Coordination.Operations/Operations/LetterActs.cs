@@ -35,7 +35,7 @@ internal abstract class LetterAct(DeadLetters letters) : OperationAct
     protected virtual ActLook With(ActLook look, DeadLetter letter, OperationRequest request) => look;
 
     private static string NotOpen(DeadLetter letter) =>
-        $"Dead letter {letter.Id} is not open any more: {letter.State}{(letter.SettledBy is { } by ? $" by {by}" : "")}"
+        $"Dead letter {letter.Id} is no longer open: {letter.State}{(letter.SettledBy is { } by ? $" by {by}" : "")}"
         + $"{(letter.ReplacedBy is { } next ? $", see {next}" : "")}.";
 }
 
@@ -45,7 +45,7 @@ internal sealed class RetryLetterAct(DeadLetters letters) : LetterAct(letters)
     public override string Kind => OperationKind.LetterRetry;
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
-        $"send it to {letter.Endpoint} again with its own message id: what was committed before is not repeated";
+        $"resend it to {letter.Endpoint} with its original message id, so committed work is not repeated";
 
     public override ValueTask<string> DoAsync(
         IUnitOfWork work,
@@ -67,7 +67,7 @@ internal sealed class DiscardLetterAct(DeadLetters letters) : LetterAct(letters)
     public override string Kind => OperationKind.LetterDiscard;
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
-        "give it up for good; it is kept for 30 days with the reason";
+        "discard it permanently; it is retained for 30 days with the reason";
 
     public override ValueTask<string> DoAsync(
         IUnitOfWork work,
@@ -78,7 +78,7 @@ internal sealed class DiscardLetterAct(DeadLetters letters) : LetterAct(letters)
     )
     {
         Letters.Discard(work, ((DeadLetter)look.Known!).Id, request.Reason ?? "", viewer.Name);
-        return ValueTask.FromResult("given up");
+        return ValueTask.FromResult("discarded");
     }
 }
 
@@ -91,14 +91,14 @@ internal sealed class EditLetterAct(DeadLetters letters) : LetterAct(letters)
 
     protected override string Will(DeadLetter letter, OperationRequest request) =>
         request.Parameters.Retry is true
-            ? "make a new version and send it; the original is kept"
-            : "make a new version that stays parked; the original is kept";
+            ? "create a new version and send it; the original is kept"
+            : "create a new version without sending it; the original is kept";
 
     protected override ActLook With(ActLook look, DeadLetter letter, OperationRequest request)
     {
         // Edited it would not be the voter's any more, and the difference would show what is sealed.
         if (letter.Message.MessageType.StartsWith(Vote, StringComparison.Ordinal))
-            return look with { Refusal = "A vote is never edited: retry it as it is, or discard it." };
+            return look with { Refusal = "A vote cannot be edited. Retry it unchanged, or discard it." };
         var body = request.Parameters.Body!;
         return look with
         {
@@ -119,7 +119,7 @@ internal sealed class EditLetterAct(DeadLetters letters) : LetterAct(letters)
         var body = Encoding.UTF8.GetBytes(request.Parameters.Body!);
         var edited =
             await Letters.EditAsync(work, letter.Id, body, viewer.Name, cancellationToken)
-            ?? throw new GuardFailedException($"Dead letter {letter.Id} is not open any more.");
+            ?? throw new GuardFailedException($"Dead letter {letter.Id} is no longer open.");
         if (request.Parameters.Retry is not true)
             return $"{edited} is the new version";
         Letters.Retry(work, edited, letter.Message with { Body = body }, viewer.Name);

@@ -21,7 +21,7 @@ internal static class OperationCheck
             [
                 Fault(
                     "kind",
-                    $"There is no operation '{request.Kind}'. There are {string.Join(", ", OperationKind.All.Select(k => k.Name))}."
+                    $"There is no operation '{request.Kind}'. Valid kinds: {string.Join(", ", OperationKind.All.Select(k => k.Name))}."
                 ),
             ];
         }
@@ -39,7 +39,7 @@ internal static class OperationCheck
         }
         catch (Exception broken) when (broken is InvalidOperationException or ArgumentException or JsonException)
         {
-            return [Fault("", "A text is no Unicode (half of a surrogate pair), or a number is none.")];
+            return [Fault("", "A string contains an unpaired surrogate, or a number is invalid.")];
         }
     }
 
@@ -48,13 +48,13 @@ internal static class OperationCheck
         foreach (var (path, value) in new (string, object?)[] { ("targets", request.Targets), ("select", request.Select) })
         {
             if (HasNul(JsonSerializer.SerializeToElement(value, MonitorJson.Options)))
-                yield return Fault(path, "A text has a NUL character.");
+                yield return Fault(path, "A string contains a NUL character.");
         }
         var given = request.Parameters;
         if (given.PerSecond is { } rate && !double.IsFinite(rate))
             yield break;
         if (HasNul(JsonSerializer.SerializeToElement(given, MonitorJson.Options)))
-            yield return Fault("parameters", "A text has a NUL character.");
+            yield return Fault("parameters", "A string contains a NUL character.");
     }
 
     private static bool HasNul(JsonElement value) =>
@@ -72,28 +72,28 @@ internal static class OperationCheck
     {
         if (request.Targets is { Count: > 0 } == request.Select is not null)
         {
-            yield return Fault("targets", "Say what it is done to: either targets or select.");
+            yield return Fault("targets", "Specify either targets or select.");
             yield break;
         }
         if (request.Select is { } select)
         {
             if (select.AsOf is { Year: < 2000 or > 2200 })
-                yield return Fault("select.asOf", "asOf is what a dry run said.");
+                yield return Fault("select.asOf", "asOf must be the value that a dry run returned.");
             if (new[] { select.Query, select.Group, select.Reason, select.Type }.Any(text => text is { Length: > MostQuery }))
-                yield return Fault("select", $"A filter has {MostQuery} characters at most.");
+                yield return Fault("select", $"A filter can have at most {MostQuery} characters.");
             if (!kind.ForMany)
-                yield return Fault("select", $"{kind.Name} is for one target.");
+                yield return Fault("select", $"{kind.Name} takes exactly one target.");
             else if (kind.Name == OperationKind.TimerCancel)
-                yield return Fault("select", "Timers are named one by one.");
+                yield return Fault("select", "Timers cannot be selected by a filter. List them in targets.");
             else if (select.IsOfLetters == kind.IsOfRuns)
                 yield return Fault(
                     "select",
                     select.IsOfLetters ? "Runs are selected by query." : "Dead letters are selected by group, reason, type or run."
                 );
             else if (select is { Query: null, Group: null, Reason: null, Type: null, Run: null })
-                yield return Fault("select", "An empty filter would mean all of them: name a group, reason, type or run.");
+                yield return Fault("select", "An empty filter would match every dead letter. Specify a group, reason, type or run.");
             else if (select.Query is { } query && string.IsNullOrWhiteSpace(query))
-                yield return Fault("select.query", "An empty query would mean every run: name some.");
+                yield return Fault("select.query", "An empty query would match every run. Specify a condition.");
             yield break;
         }
         var targets = request.Targets!;
@@ -103,9 +103,9 @@ internal static class OperationCheck
             yield break;
         }
         if (targets.Count > 1 && !kind.ForMany)
-            yield return Fault("targets", $"{kind.Name} is for one target.");
+            yield return Fault("targets", $"{kind.Name} takes exactly one target.");
         if (targets.Count > MostTargets)
-            yield return Fault("targets", $"{targets.Count} targets: {MostTargets} are allowed. Use select.");
+            yield return Fault("targets", $"There are {targets.Count} targets, but at most {MostTargets} are allowed. Use select.");
         for (var i = 0; i < Math.Min(targets.Count, MostTargets); i++)
         {
             var given = Members(targets[i]);
@@ -128,9 +128,9 @@ internal static class OperationCheck
         foreach (var (name, text) in new[] { ("step", target.Step), ("question", target.Question), ("effect", target.Effect) })
         {
             if (text is { Length: > MostName })
-                return $"Its {name} has {text.Length} characters: {MostName} are allowed.";
+                return $"The target's {name} has {text.Length} characters, but at most {MostName} are allowed.";
             if (text is not null && string.IsNullOrWhiteSpace(text))
-                return $"Its {name} is empty.";
+                return $"The target's {name} is empty.";
         }
         return
             given.FirstOrDefault(name =>
@@ -150,9 +150,9 @@ internal static class OperationCheck
             && string.IsNullOrWhiteSpace(reason)
             && (kind.NeedsReason || request.Select is not null || request.Targets is { Count: > 1 })
         )
-            yield return Fault("reason", "Say why: the reason is kept in the audit.");
+            yield return Fault("reason", "A reason is required. It is recorded in the audit log.");
         if (reason is { Length: > MostReason })
-            yield return Fault("reason", $"The reason has {reason.Length} characters: {MostReason} are allowed.");
+            yield return Fault("reason", $"The reason has {reason.Length} characters, but at most {MostReason} are allowed.");
         if (reason is not null && reason.Any(c => char.IsControl(c) && c is not ('\n' or '\t')))
             yield return Fault("reason", "The reason has a control character.");
     }
@@ -162,7 +162,7 @@ internal static class OperationCheck
         var given = request.Parameters;
         if (given.PerSecond is { } rate && !(rate is >= 0.01 and <= 1_000))
         {
-            yield return Fault("parameters.perSecond", "perSecond is 0.01 to 1,000.");
+            yield return Fault("parameters.perSecond", "perSecond must be from 0.01 to 1,000.");
             yield break;
         }
         foreach (var name in Members(given).Where(name => !kind.Parameters.Contains(name)))
@@ -173,10 +173,10 @@ internal static class OperationCheck
                 yield return Fault("parameters.answer", "run.answer needs an answer, JSON of any kind.");
                 break;
             case OperationKind.EffectResolve when given.Verdict is not ("happened" or "did-not-happen" or "compensate"):
-                yield return Fault("parameters.verdict", "The verdict is happened, did-not-happen or compensate.");
+                yield return Fault("parameters.verdict", "The verdict must be happened, did-not-happen or compensate.");
                 break;
             case OperationKind.EffectResolve when given.Result.ValueKind != JsonValueKind.Undefined && given.Verdict != "happened":
-                yield return Fault("parameters.result", "A result goes with happened only.");
+                yield return Fault("parameters.result", "A result is only valid with the verdict happened.");
                 break;
             case OperationKind.BallotAnswer when given.Option.ValueKind is not (JsonValueKind.String or JsonValueKind.Null):
                 yield return Fault("parameters.option", "ballot.answer needs an option: one of the ballot's, or null for none of them.");
@@ -185,13 +185,13 @@ internal static class OperationCheck
                 yield return Fault("parameters.right", "ballot.report needs the option that was right.");
                 break;
             case OperationKind.TimerMove when given.DelaySeconds is null or < 0 or > 30 * 86_400:
-                yield return Fault("parameters.delaySeconds", "delaySeconds is 0 to 2,592,000 (30 days) from now.");
+                yield return Fault("parameters.delaySeconds", "delaySeconds must be from 0 to 2,592,000 (30 days).");
                 break;
             case OperationKind.LetterEdit when given.Body is null:
                 yield return Fault("parameters.body", "dead-letter.edit needs the new body.");
                 break;
             case OperationKind.LetterEdit when given.Body.Length > MostBody:
-                yield return Fault("parameters.body", $"The body has {given.Body.Length} characters: {MostBody} are allowed.");
+                yield return Fault("parameters.body", $"The body has {given.Body.Length} characters; the limit is {MostBody}.");
                 break;
         }
     }

@@ -37,7 +37,7 @@ internal sealed class OperationDesk(
     public async Task<Operation> SubmitAsync(Guid id, OperationRequest request, Viewer viewer, CancellationToken cancellationToken)
     {
         if (OperationCheck.Faults(request, asksReason: viewer.Via != "cli") is [_, ..] faults)
-            throw Refusal.BadRequest("The operation cannot be carried out as asked", faults);
+            throw Refusal.BadRequest("The operation request is invalid", faults);
         if (OperationKind.Find(request.Kind)!.Missing(viewer) is { } role)
         {
             if (!request.DryRun)
@@ -45,14 +45,14 @@ internal sealed class OperationDesk(
             throw Refusal.Missing(role);
         }
         if (viewer.Tenants is { } own && !await IsOfAsync(own, request, cancellationToken))
-            throw Refusal.NotFound("Nothing like that is known");
+            throw Refusal.NotFound("The target was not found");
         if (!await places.WaitAsync(options.ReadTimeout, cancellationToken))
         {
             throw Refusal.Of(
                 HttpStatusCode.ServiceUnavailable,
                 "BUSY",
-                "Too much is being done at the same time",
-                "Nothing was done. Send it again, with the same Idempotency-Key."
+                "Too many operations are in progress",
+                "Nothing was changed. Send the request again with the same Idempotency-Key."
             );
         }
         try
@@ -87,7 +87,7 @@ internal sealed class OperationDesk(
         var asOf = request.Select?.AsOf ?? await selection.NowAsync(cancellationToken);
         var targets = await selection.TargetsAsync(request, viewer.Tenants, asOf, cancellationToken);
         if (targets.Count == 0)
-            throw Refusal.Of(HttpStatusCode.Conflict, "NOTHING_TO_DO", "Nothing is like that any more");
+            throw Refusal.Of(HttpStatusCode.Conflict, "NOTHING_TO_DO", "Nothing matches the selection any more");
         return request.Select is null && targets.Count == 1
             ? await DoAsync(id, request, targets[0], viewer, cancellationToken)
             : await BeginAsync(id, request, targets, viewer, owner: null, cancellationToken);
@@ -146,8 +146,8 @@ internal sealed class OperationDesk(
         if (look.Refusal is null && look.Problems.Count > 0)
             throw Refusal.BadRequest(
                 request.Kind == OperationKind.LetterEdit
-                    ? "The new body is not what its contract says"
-                    : "The answer is not what was asked for",
+                    ? "The new body does not match its contract"
+                    : "The answer does not match the question's schema",
                 look.Problems
             );
         if ((look.Refusal ?? await TryAsync(id, request, target, viewer, act, look, cancellationToken)) is { } refusal)
@@ -190,7 +190,7 @@ internal sealed class OperationDesk(
         }
         catch (ArgumentException broken)
         {
-            throw Refusal.BadRequest("The operation cannot be carried out as asked", new BodyProblem("BAD_OPERATION", "", broken.Message));
+            throw Refusal.BadRequest("The operation request is invalid", new BodyProblem("BAD_OPERATION", "", broken.Message));
         }
     }
 
@@ -233,7 +233,7 @@ internal sealed class OperationDesk(
                 HttpStatusCode.Conflict,
                 "ID_TAKEN",
                 "The Idempotency-Key belongs to another operation",
-                "Take a new UUID for every operation, and the same one only to send the same request again."
+                "Use a new UUID for every operation. Reuse one only to retry the same request."
             );
         }
         var shown = await ShowAsync(known, cancellationToken);
@@ -269,11 +269,11 @@ internal sealed class OperationDesk(
         }
         var warnings = new List<string>();
         if (targets.Count == OperationSelection.Most)
-            warnings.Add($"More are like that: the first {OperationSelection.Most} are taken.");
+            warnings.Add($"The selection is limited to the first {OperationSelection.Most} matches.");
         if (looks is [{ Refusal: { } why }] && targets.Count == 1)
             warnings.Add(why);
         else if (looks.Count(look => look.Refusal is not null) is > 0 and var cannot)
-            warnings.Add($"Of the {looks.Count} looked at, nothing can be done to {cannot}.");
+            warnings.Add($"Of the {looks.Count} targets checked, {cannot} would be skipped.");
         return new Operation
         {
             Id = Guid.Empty,

@@ -70,7 +70,7 @@ internal sealed record OperationKind(
     /// <param name="fault">Why it cannot be done now; null: it can.</param>
     public ActionOffer Offer(Viewer viewer, string? fault = null) =>
         Missing(viewer) is { } role
-            ? new(Name, false, $"This takes the role {MonitorRoles.NameOf(role)}.")
+            ? new(Name, false, $"This requires the role {MonitorRoles.NameOf(role)}.")
             : new(Name, fault is null, fault);
 }
 

@@ -148,7 +148,7 @@ internal sealed partial class OperationRunner(
         }
     }
 
-    [LoggerMessage(7201, LogLevel.Warning, "Operations on many targets wait: they cannot be carried on")]
+    [LoggerMessage(7201, LogLevel.Warning, "Processing bulk operations failed; they wait for the next attempt")]
     private static partial void Failed(ILogger logger, Exception exception);
 
     /// <summary>Keeps an operation while it waits.</summary>

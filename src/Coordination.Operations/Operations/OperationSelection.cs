@@ -72,7 +72,7 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
         if (parsed.Problems is [_, ..] problems)
         {
             throw Refusal.BadRequest(
-                "The query cannot be read",
+                "The query is invalid",
                 [.. problems.Select(problem => new BodyProblem("BAD_QUERY", "select.query", problem.Message))]
             );
         }

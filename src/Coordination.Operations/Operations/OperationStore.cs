@@ -224,7 +224,7 @@ internal sealed class OperationStore(IUnitOfWorkFactory units, Reads reads)
             ("from", from, ColumnKind.Text)
         )
         {
-            MustAffect = $"The operation is none of {string.Join(", ", from)}.",
+            MustAffect = $"The operation's status is not one of {string.Join(", ", from)}.",
         };
 
     // Bodies and answers are kept where they belong, not here; that there was one the command still shows.

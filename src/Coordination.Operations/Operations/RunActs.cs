@@ -44,14 +44,14 @@ internal sealed class CancelRunAct(Reads reads, RunClient runs) : OperationAct
         return new ActLook(
             $"{run.Name} {id}",
             $"/runs/{id}",
-            force ? "stop at once, then undo what is done" : "ask its agents to stop, then undo what is done"
+            force ? "cancel at once, then compensate completed steps" : "ask its agents to stop, then compensate completed steps"
         )
         {
             RunId = id,
             Known = run,
             Refusal =
-                run.IsOver ? $"Run {id} is over: {run.Status}."
-                : run.Joined is { } joined ? $"Run {id} is part of run {joined}: cancel that one."
+                run.IsOver ? $"Run {id} has already ended: {run.Status}."
+                : run.Joined is { } joined ? $"Run {id} has joined run {joined}. Cancel that run instead."
                 : null,
             Before = Json(new { status = run.Status }),
             After = Json(new { asked = "cancel", force }),
@@ -68,7 +68,7 @@ internal sealed class CancelRunAct(Reads reads, RunClient runs) : OperationAct
     {
         var run = (ActRun)look.Known!;
         runs.Cancel(work, run.RunId, run.Tenant, viewer.Name, request.Reason, request.Parameters.Force is true);
-        return ValueTask.FromResult("asked to stop");
+        return ValueTask.FromResult("cancellation requested");
     }
 }
 
@@ -87,15 +87,15 @@ internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
         var id = target.Run!.Value;
         if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
             return ActRun.None(id);
-        return new ActLook($"{run.Name} {id}", $"/runs/{id}", "undo what it has done and nobody has undone")
+        return new ActLook($"{run.Name} {id}", $"/runs/{id}", "compensate its uncompensated steps")
         {
             RunId = id,
             Known = run,
             Refusal = run.Status switch
             {
                 "failed" or "cancelled" or "expired" => null,
-                "completed" or "partial" => $"Run {id} is {run.Status}: what it has done stands.",
-                _ => $"Run {id} is {run.Status}: cancel it, and what it has done is undone.",
+                "completed" or "partial" => $"Run {id} is {run.Status}, so it cannot be compensated.",
+                _ => $"Run {id} is {run.Status}. To compensate it, cancel it.",
             },
             Before = Json(new { status = run.Status }),
             After = Json(new { asked = "undo" }),
@@ -112,7 +112,7 @@ internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
     {
         var run = (ActRun)look.Known!;
         runs.Undo(work, run.RunId, run.Tenant, viewer.Name, request.Reason);
-        return ValueTask.FromResult("asked to undo");
+        return ValueTask.FromResult("compensation requested");
     }
 }
 
@@ -142,9 +142,9 @@ internal sealed class AnswerRunAct(Reads reads, RunClient runs, AnswerClaims cla
                 // Its verdict takes another role and a reason, and says itself who gave it.
                 Questions.EffectOf(target.Question!)
                     is { } effect
-                    ? $"It is about an effect in doubt: say what became of it with effect.resolve (effect {effect})."
-                : run.IsOver ? $"Run {id} is over: {run.Status}."
-                : open is null ? $"Step {target.Step} of run {id} asks nothing."
+                    ? $"This question is about an effect in doubt. Resolve it with effect.resolve (effect {effect})."
+                : run.IsOver ? $"Run {id} has already ended: {run.Status}."
+                : open is null ? $"Step {target.Step} of run {id} has no open question."
                 : open != target.Question ? $"Step {target.Step} asks '{open}' now, not '{target.Question}'."
                 : null,
             Before = Json(new { question = target.Question }),

@@ -39,12 +39,12 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
             RunId = id,
             Known = run,
             Refusal =
-                run.Status is "completed" or "partial" ? $"Run {id} is {run.Status}: what it has done stands."
-                : !isEarly ? $"Run {id} is {run.Status}: it is not over."
-                : caller is not null ? $"Run {id} was called by run {caller}: have that one run again."
-                : isBegun ? $"Run {id} has run again, as run {begun}. If that one ended early, have it run again."
+                run.Status is "completed" or "partial" ? $"Run {id} is {run.Status}, so it cannot be resubmitted."
+                : !isEarly ? $"Run {id} is {run.Status} and has not ended."
+                : caller is not null ? $"Run {id} is a child of run {caller}. Resubmit the parent run instead."
+                : isBegun ? $"Run {id} was already resubmitted as run {begun}. If that run ended early, resubmit it instead."
                 : left.Count > 0 && request.Parameters.Force is not true
-                    ? $"Nobody has undone what it did: {string.Join(", ", left)}. Undo it first, or say that it may be done twice."
+                    ? $"Some work is not compensated: {string.Join(", ", left)}. Compensate it, or confirm that it may be done twice."
                 : null,
             Before = Json(new { status = run.Status }),
             After = Json(new { asked = "again" }),

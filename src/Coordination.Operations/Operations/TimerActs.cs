@@ -19,7 +19,7 @@ internal sealed record ActTimer(Guid Token, DateTimeOffset DueAt, string Message
         return found is [var timer, ..] ? timer : null;
     }
 
-    public static string Gone(Guid token) => $"There is no timer {token}: it was delivered, cancelled, or never was.";
+    public static string Gone(Guid token) => $"There is no timer {token}: it was delivered, cancelled, or never existed.";
 }
 
 /// <summary>What the acts on timers have in common.</summary>
@@ -53,7 +53,7 @@ internal sealed class CancelTimerAct(Reads reads) : TimerAct(reads)
 {
     public override string Kind => OperationKind.TimerCancel;
 
-    protected override string Will(OperationRequest request) => "remove it; whoever waits for it may wait until the run's deadline";
+    protected override string Will(OperationRequest request) => "remove it; a run that waits for it may wait until its deadline";
 
     public override ValueTask<string> DoAsync(
         IUnitOfWork work,

@@ -181,8 +181,8 @@ internal static class AttentionList
                 "bad",
                 doubts.Count == 1 ? "An effect is in doubt" : $"{doubts.Count} effects are in doubt",
                 doubts.Count == 1
-                    ? "Nobody knows whether it was done: look at the target and say so."
-                    : "Nobody knows whether they were done: look at the targets and say so.",
+                    ? "It is unknown whether it happened. Check the target system and resolve it."
+                    : "It is unknown whether they happened. Check the target systems and resolve them.",
                 doubts.Since ?? now.At,
                 null,
                 "/effects?status=indoubt",
@@ -196,7 +196,7 @@ internal static class AttentionList
             yield return new Attention(
                 AttentionKind.Stuck,
                 "bad",
-                stuck.Count == 1 ? "A run does not move" : $"{stuck.Count} runs do not move",
+                stuck.Count == 1 ? "A run is stuck" : $"{stuck.Count} runs are stuck",
                 stuck.Why,
                 stuck.Since ?? now.At,
                 null,
@@ -240,9 +240,9 @@ internal static class AttentionList
         new(
             AttentionKind.Agent,
             "bad",
-            $"Nobody does the work of {type.AgentType}",
-            type.LastSeenAt is null ? $"{Steps(type.Waiting)}; no instance was heard of within a day."
-                : type.Alive > 0 ? $"{Steps(type.Waiting)}; no instance takes from its queue."
+            $"No worker is processing {type.AgentType}",
+            type.LastSeenAt is null ? $"{Steps(type.Waiting)}; no instance was seen in the last day."
+                : type.Alive > 0 ? $"{Steps(type.Waiting)}; no instance consumes its queue."
                 : $"{Steps(type.Waiting)}; no instance is alive.",
             type.OldestWaitAt ?? type.LastSeenAt ?? now,
             null,
@@ -254,10 +254,10 @@ internal static class AttentionList
         new(
             AttentionKind.Agent,
             "bad",
-            $"Nobody has announced {one.AgentType}",
+            $"No worker has registered {one.AgentType}",
             one.Submissions == 1
-                ? "A run that names it was refused: start a worker of it, and submit the run again."
-                : $"{one.Submissions} runs that name it were refused: start a worker of it, and submit them again.",
+                ? "A run that needs this agent type was rejected. Start a worker for it, and submit the run again."
+                : $"{one.Submissions} runs that need this agent type were rejected. Start a worker for it, and submit them again.",
             one.Since,
             null,
             "/agents",
@@ -295,8 +295,8 @@ internal static class AttentionList
         new(
             AttentionKind.Notice,
             "bad",
-            $"{one.Name} does not hear of what needs a person",
-            one.Error is null ? null : $"The last message was not delivered: {one.Error}.",
+            $"Notifications do not reach {one.Name}",
+            one.Error is null ? null : $"The last notification was not delivered: {one.Error}.",
             one.Since,
             null,
             "/notices",
@@ -314,8 +314,8 @@ internal static class AttentionList
             yield return new Attention(
                 AttentionKind.Outbox,
                 "bad",
-                now.Outbox.Late == 1 ? "A message does not leave" : $"{now.Outbox.Late} messages do not leave",
-                $"{(now.Outbox.Late == 1 ? "It has been" : "They have been")} due for more than a minute: is the broker up, and a host running?",
+                now.Outbox.Late == 1 ? "An outbox message is overdue" : $"{now.Outbox.Late} outbox messages are overdue",
+                $"{(now.Outbox.Late == 1 ? "It has been" : "They have been")} due for more than a minute. Check that the broker and a host are running.",
                 now.Outbox.OldestDueAt ?? now.At,
                 null,
                 "/flow",

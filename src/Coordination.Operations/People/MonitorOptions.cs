@@ -63,13 +63,13 @@ public sealed class MonitorOptions
     internal IEnumerable<string> Faults()
     {
         if (ConfirmAbove is < 1 or > 10_000)
-            yield return $"MonitorOptions.ConfirmAbove is {ConfirmAbove}: 1 to 10,000 are allowed.";
+            yield return $"MonitorOptions.ConfirmAbove is {ConfirmAbove}: it must be from 1 to 10,000.";
         if (ReadConnections is < 1 or > 50)
-            yield return $"MonitorOptions.ReadConnections is {ReadConnections}: 1 to 50 are allowed.";
+            yield return $"MonitorOptions.ReadConnections is {ReadConnections}: it must be from 1 to 50.";
         if (ReadTimeout < TimeSpan.FromMilliseconds(100) || ReadTimeout > TimeSpan.FromMinutes(1))
-            yield return $"MonitorOptions.ReadTimeout is {ReadTimeout}: 100 ms to 1 minute are allowed.";
+            yield return $"MonitorOptions.ReadTimeout is {ReadTimeout}: it must be from 100 ms to 1 minute.";
         if (LiveConnections is < 1 or > 10_000)
-            yield return $"MonitorOptions.LiveConnections is {LiveConnections}: 1 to 10,000 are allowed.";
+            yield return $"MonitorOptions.LiveConnections is {LiveConnections}: it must be from 1 to 10,000.";
         foreach (var fault in Notices.Faults())
             yield return fault;
     }

@@ -29,18 +29,18 @@ public sealed class NoticeOptions
     internal IEnumerable<string> Faults()
     {
         if (Line.Count > MostInLine)
-            yield return $"NoticeOptions.Line has {Line.Count} receivers: {MostInLine} are allowed.";
+            yield return $"NoticeOptions.Line has {Line.Count} receivers: at most {MostInLine} are allowed.";
         if (After < TimeSpan.Zero || After > TimeSpan.FromDays(1))
             yield return $"NoticeOptions.After is {After}: up to 1 day is allowed.";
         foreach (var (name, value) in new[] { (nameof(NextAfter), NextAfter), (nameof(RemindAfter), RemindAfter) })
         {
             if (value < TimeSpan.FromMinutes(1) || value > TimeSpan.FromDays(7))
-                yield return $"NoticeOptions.{name} is {value}: 1 minute to 7 days are allowed.";
+                yield return $"NoticeOptions.{name} is {value}: it must be from 1 minute to 7 days.";
         }
         if (PageAddress is { } page && !(page.IsAbsoluteUri && page.Scheme is "https" or "http"))
             yield return $"NoticeOptions.PageAddress is \"{PageAddress}\": expected an address such as https://HOST/coordination.";
         if (Line.GroupBy(receiver => receiver.Name, StringComparer.Ordinal).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            yield return $"NoticeOptions.Line has two receivers named \"{twice.Key}\": a name tells whom a message went to.";
+            yield return $"NoticeOptions.Line has two receivers named \"{twice.Key}\": names must be unique.";
         foreach (var fault in Line.SelectMany(receiver => receiver.Faults()))
             yield return fault;
     }
@@ -78,13 +78,13 @@ public sealed class NoticeReceiver
     internal IEnumerable<string> Faults()
     {
         if (string.IsNullOrWhiteSpace(Name) || Name.Length > 100)
-            yield return "NoticeReceiver.Name is missing, or longer than 100 characters: say who hears of it there.";
+            yield return "NoticeReceiver.Name is missing or longer than 100 characters. Name the person or team that is notified.";
         if (Url is null || !Url.IsAbsoluteUri || Url.Scheme is not ("https" or "http") || Url.UserInfo.Length > 0)
             yield return $"NoticeReceiver.Url of \"{Name}\": expected an address such as https://HOST/hooks/coordination, without a user in it.";
         else if (Url.Scheme == "http" && !Url.IsLoopback)
-            yield return $"NoticeReceiver.Url of \"{Name}\": it needs https, unless it is on this machine.";
+            yield return $"NoticeReceiver.Url of \"{Name}\": it must use https, unless it is on this machine.";
         // Never the secret itself: this text is written to logs.
         if (Key is null)
-            yield return $"NoticeReceiver.Secret of \"{Name}\": expected {Prefix} and 24 to 64 bytes in Base64, as \"echo {Prefix}$(openssl rand -base64 32)\" makes it.";
+            yield return $"NoticeReceiver.Secret of \"{Name}\": expected {Prefix} and 24 to 64 bytes in Base64, such as the output of \"echo {Prefix}$(openssl rand -base64 32)\".";
     }
 }

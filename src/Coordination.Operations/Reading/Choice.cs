@@ -9,7 +9,7 @@ internal static class Choice
         string.IsNullOrEmpty(value) ? null
         : allowed.Contains(value) ? value
         : throw Refusal.BadRequest(
-            $"There is no {name} of this name",
-            new BodyProblem("UNKNOWN_VALUE", name, $"'{name}' is one of {string.Join(", ", allowed)}.")
+            $"The value of {name} is unknown",
+            new BodyProblem("UNKNOWN_VALUE", name, $"'{name}' must be one of {string.Join(", ", allowed)}.")
         );
 }

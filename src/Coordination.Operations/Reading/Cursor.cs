@@ -61,7 +61,7 @@ internal static class Cursor
 
     private static Refusal Bad() =>
         Refusal.BadRequest(
-            "The page's cursor is not one",
-            new BodyProblem("BAD_CURSOR", "after", "Leave 'after' away, or give what 'next' said.")
+            "The page cursor is invalid",
+            new BodyProblem("BAD_CURSOR", "after", "Omit 'after', or pass the 'next' value of the previous page.")
         );
 }

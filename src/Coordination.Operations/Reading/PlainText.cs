@@ -13,7 +13,7 @@ internal static class PlainText
             if (char.IsControl(text[at]) && !char.IsWhiteSpace(text[at]))
             {
                 var code = ((int)text[at]).ToString("X4", CultureInfo.InvariantCulture);
-                return $"Character {at + 1} is the control character U+{code}, which no text here has: take it out.";
+                return $"Character {at + 1} is the control character U+{code}, which is not allowed. Remove it.";
             }
         }
         return null;

@@ -44,5 +44,5 @@ internal sealed class Refusal : Exception
         new(HttpStatusCode.BadRequest, "BAD_REQUEST", title, problems is [var first, ..] ? first.Message : null) { Problems = problems };
 
     public static Refusal Missing(MonitorRole role) =>
-        new(HttpStatusCode.Forbidden, "ROLE_MISSING", $"This takes the role {MonitorRoles.NameOf(role)}", null) { MissingRole = role };
+        new(HttpStatusCode.Forbidden, "ROLE_MISSING", $"This requires the role {MonitorRoles.NameOf(role)}", null) { MissingRole = role };
 }

@@ -21,35 +21,35 @@ internal static class QueryFields
 
     private static readonly (QueryField Field, FieldKind Kind, string Column)[] Known =
     [
-        (new("status", "Where the run stands, as its badge says", "status:failed,partial", StatusWords.All), FieldKind.Status, "status"),
-        (new("stuck", "It neither moves nor waits for anything that will come", "stuck:yes", Yes), FieldKind.Flag, "stuck"),
+        (new("status", "The run's status, as shown on its badge", "status:failed,partial", StatusWords.All), FieldKind.Status, "status"),
+        (new("stuck", "The run cannot make progress without intervention", "stuck:yes", Yes), FieldKind.Flag, "stuck"),
         (new("name", "The plan's name", "name:ticket-triage", null), FieldKind.Term, "name"),
-        (new("requester", "Who asked for it", "requester:billing", null), FieldKind.Term, "requester"),
-        (new("scope", "What it is about, all of it: 'about' is the same", "scope:\"order 7\"", null), FieldKind.Term, "scope"),
-        (new("tenant", "Whose work it is", "tenant:default", null), FieldKind.Term, "tenant"),
+        (new("requester", "Who submitted the run", "requester:billing", null), FieldKind.Term, "requester"),
+        (new("scope", "The whole business key; 'about' is an alias", "scope:\"order 7\"", null), FieldKind.Term, "scope"),
+        (new("tenant", "The tenant that the run belongs to", "tenant:default", null), FieldKind.Term, "tenant"),
         (new("agent", "An agent type among its steps", "agent:coder", null), FieldKind.Term, "agent"),
-        (new("reason", "Why it did not simply complete", "reason:DEADLINE_EXCEEDED", null), FieldKind.Term, "reason"),
+        (new("reason", "Why the run did not complete normally", "reason:DEADLINE_EXCEEDED", null), FieldKind.Term, "reason"),
         (new("step", "The step that made it fail", "step:publish", null), FieldKind.Term, "step"),
-        (new("id", "How its id begins or ends", "id:9a43de", null), FieldKind.Id, "run_id"),
+        (new("id", "A prefix or suffix of the run's id", "id:9a43de", null), FieldKind.Id, "run_id"),
         (new("trace", "Its trace id, 32 digits", "trace:4bf92f3577b34da6a3ce929d0e0e4736", null), FieldKind.Term, "trace"),
         (
             new(
                 "waits",
-                "What it waits for; of several steps a question counts first, then a ballot",
+                "What the run waits for; among several steps, a question takes precedence, then a ballot",
                 "waits:person,ballot",
                 [WaitKinds.Worker, WaitKinds.Person, WaitKinds.Ballot, WaitKinds.Retry, WaitKinds.Undo]
             ),
             FieldKind.Term,
             "waits"
         ),
-        (new("started", "When it was accepted: so long ago, or a date (UTC)", "started:>-2h", null), FieldKind.Time, "accepted_at"),
-        (new("ended", "When it ended: a date (UTC) or so long ago", "ended:2026-11-01..2026-11-05", null), FieldKind.Time, "ended_at"),
-        (new("updated", "When something last happened: so long ago, or a date (UTC)", "updated:<-1d", null), FieldKind.Time, "updated_at"),
+        (new("started", "When it was accepted: relative, or a date (UTC)", "started:>-2h", null), FieldKind.Time, "accepted_at"),
+        (new("ended", "When it ended: relative or a date (UTC)", "ended:2026-11-01..2026-11-05", null), FieldKind.Time, "ended_at"),
+        (new("updated", "When it last changed: relative, or a date (UTC)", "updated:<-1d", null), FieldKind.Time, "updated_at"),
         (new("duration", "How long it took, or has taken so far", "duration:>30s", null), FieldKind.Duration, "duration_ms"),
-        (new("retries", "Attempts that were repeated", "retries:>3", null), FieldKind.Number, "retries"),
-        (new("cost", "What its models cost, in dollars", "cost:>2.50", null), FieldKind.Dollars, "cost_micro_usd"),
-        (new("tokens", "What its models read and wrote", "tokens:>100k", null), FieldKind.Number, "tokens"),
-        (new("indoubt", "What a step did outside is not known", "indoubt:yes", Yes), FieldKind.Flag, "indoubt"),
+        (new("retries", "The number of retries", "retries:>3", null), FieldKind.Number, "retries"),
+        (new("cost", "The cost of its model calls, in dollars", "cost:>2.50", null), FieldKind.Dollars, "cost_micro_usd"),
+        (new("tokens", "Input and output tokens of its model calls", "tokens:>100k", null), FieldKind.Number, "tokens"),
+        (new("indoubt", "The outcome of an effect is unknown", "indoubt:yes", Yes), FieldKind.Flag, "indoubt"),
     ];
 
     private static readonly Dictionary<string, (QueryField Field, FieldKind Kind, string Column)> ByName = Known.ToDictionary(

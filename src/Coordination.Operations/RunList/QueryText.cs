@@ -22,7 +22,7 @@ internal static class QueryText
                 new QueryProblem(
                     MostCharacters,
                     text.Length - MostCharacters,
-                    $"A query has {MostCharacters} characters at most; the rest is left out.",
+                    $"A query can have at most {MostCharacters} characters; the rest is ignored.",
                     null
                 )
             );
@@ -44,7 +44,7 @@ internal static class QueryText
                     new QueryProblem(
                         clause.Start,
                         text.Length - clause.Start,
-                        $"A query has {MostClauses} clauses at most; the rest is left out.",
+                        $"A query can have at most {MostClauses} clauses; the rest is ignored.",
                         null
                     )
                 );
@@ -90,7 +90,7 @@ internal static class QueryText
         {
             var (value, end, open) = Value(text, at, alternatives: field is not null);
             if (open)
-                problems.Add(new QueryProblem(at, text.Length - at, "The quotation has no end.", text[start..] + "\""));
+                problems.Add(new QueryProblem(at, text.Length - at, "The closing quote is missing.", text[start..] + "\""));
             at = end;
             if (value.Length > 0)
                 values.Add(value);
@@ -124,14 +124,14 @@ internal static class QueryText
         {
             return clause.Values.Any(value => RunWords.Plain(value).Length > 0)
                 ? null
-                : Problem("There is no word in it: letters or digits are looked for.");
+                : Problem("A search term must contain a letter or a digit.");
         }
         if (QueryFields.Find(name) is not { } field)
         {
             var like = QueryFields.Like(name, QueryFields.All.Select(known => known.Name));
             var rest = clause.Text[(not.Length + name.Length)..];
             return Problem(
-                $"There is no field '{name}'.{(like is null ? " To look for the words, put them into quotes." : "")} There are: {string.Join(", ", QueryFields.All.Select(known => known.Name))}.",
+                $"There is no field '{name}'.{(like is null ? " To search for this text, put it in quotes." : "")} Valid fields: {string.Join(", ", QueryFields.All.Select(known => known.Name))}.",
                 like is null ? $"{not}\"{clause.Text[not.Length..].Trim('"')}\"" : $"{not}{like}{rest}"
             );
         }
@@ -139,7 +139,7 @@ internal static class QueryText
             return Problem($"'{name}' has no value.", $"{not}{field.Example}");
         var kind = QueryFields.KindOf(name);
         if (clause.Operator != ":" && kind is FieldKind.Term or FieldKind.Status or FieldKind.Flag or FieldKind.Id)
-            return Problem($"'{name}' has no order: write a colon.", $"{not}{name}:{clause.Values[0]}");
+            return Problem($"'{name}' does not support < or >. Use a colon.", $"{not}{name}:{clause.Values[0]}");
         foreach (var value in clause.Values)
         {
             var word = kind == FieldKind.Status ? StatusWords.Plain(value) : value;
@@ -147,7 +147,7 @@ internal static class QueryText
             {
                 var like = QueryFields.Like(word, allowed);
                 return Problem(
-                    $"'{value}' is no {name}. There are: {string.Join(", ", allowed)}.",
+                    $"'{value}' is not a valid {name}. Valid values: {string.Join(", ", allowed)}.",
                     like is null ? null : $"{not}{name}:{like}"
                 );
             }

@@ -25,7 +25,7 @@ internal static class QueryValues
             FieldKind.Dollars when Numbers(op, value, MicroDollars) is null =>
                 "an amount is in dollars, like 0.50; a range is two of them with .. between.",
             FieldKind.Id when Id(value) is null =>
-                "an id is hexadecimal: at least two digits of its beginning, four of its end, or the whole.",
+                "an id is hexadecimal: give the whole id, a prefix of at least two digits, or a suffix of at least four.",
             _ => null,
         };
 

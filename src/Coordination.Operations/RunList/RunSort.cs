@@ -32,8 +32,8 @@ internal sealed record RunSort(string Name, string Column, bool Descending, Colu
             ? Default
             : All.FirstOrDefault(sort => sort.Name == name)
                 ?? throw Refusal.BadRequest(
-                    "There is no such order",
-                    new BodyProblem("BAD_SORT", "sort", $"'{name}': there are {string.Join(", ", All.Select(sort => sort.Name))}.")
+                    "The sort order is unknown",
+                    new BodyProblem("BAD_SORT", "sort", $"'{name}' is not one of {string.Join(", ", All.Select(sort => sort.Name))}.")
                 );
 }
 
@@ -61,8 +61,8 @@ internal sealed record RunPlace(object Key, Guid RunId, DateTimeOffset AsOf)
                 return new RunPlace(Time(number), runId, Time(moment));
         }
         throw Refusal.BadRequest(
-            "The page's cursor is not one",
-            new BodyProblem("BAD_CURSOR", "after", "Leave 'after' away, or give what 'next' said.")
+            "The page cursor is invalid",
+            new BodyProblem("BAD_CURSOR", "after", "Omit 'after', or pass the 'next' value of the previous page.")
         );
     }
 

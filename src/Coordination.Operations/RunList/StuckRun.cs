@@ -29,7 +29,7 @@ internal static class StuckRun
             return new StuckVerdict(null, why);
         if (facts.Steps.Count == 0)
             return new StuckVerdict(
-                InTheWay(facts, step: null) ?? (facts.WaitsForCalled ? null : "no step is under way, and nothing will start one"),
+                InTheWay(facts, step: null) ?? (facts.WaitsForCalled ? null : "no step is in progress, and nothing will start one"),
                 why
             );
         // One step that is going on, or waits for something that will come, moves the run.
@@ -67,10 +67,10 @@ internal static class StuckRun
         {
             return step.Agent.Alive == 0
                 ? Hold.Until(
-                    $"{NoInstance(step, facts)}; the claim of worker {owner} on step '{step.StepId}' ended {Ago(facts.Now - lost.ExpiresAt)} ago"
+                    $"{NoInstance(step, facts)}; the lease of worker {owner} on step '{step.StepId}' expired {Ago(facts.Now - lost.ExpiresAt)} ago"
                 )
                 : Hold.Of(
-                    $"the claim of worker {owner} on step '{step.StepId}' ended {Ago(facts.Now - lost.ExpiresAt)} ago and nobody took it over"
+                    $"the lease of worker {owner} on step '{step.StepId}' expired {Ago(facts.Now - lost.ExpiresAt)} ago and no worker took over"
                 );
         }
         // Its agent works on others, and nothing was refused: that is a queue.
@@ -89,10 +89,10 @@ internal static class StuckRun
             return null;
         return step.Agent.LastSeenAt is { } seen && facts.Now - seen > HeardLately
             ? Hold.Until(
-                $"no instance of agent {step.AgentType} has taken step '{step.StepId}'; the last one was heard of {Ago(facts.Now - seen)} ago and has probably stopped"
+                $"no instance of agent {step.AgentType} has taken step '{step.StepId}'; the last one was seen {Ago(facts.Now - seen)} ago and has probably stopped"
             )
             : Hold.Of(
-                $"step '{step.StepId}' was sent to agent {step.AgentType}, and none of {step.Agent.Alive} living instance(s) has taken it"
+                $"step '{step.StepId}' was sent to agent {step.AgentType}, and none of {step.Agent.Alive} live instance(s) has taken it"
             );
     }
 
@@ -101,14 +101,14 @@ internal static class StuckRun
         if (step.Ballot is { IsOpen: true } open)
         {
             return open.EndsAt is { } end && facts.Now - end > Late
-                ? $"the ballot of step '{step.StepId}' should have ended {Ago(facts.Now - end)} ago: its service does not answer"
+                ? $"the ballot of step '{step.StepId}' should have ended {Ago(facts.Now - end)} ago: the ballot service does not respond"
                 : null;
         }
         return InTheWay(facts, step)
             ?? (
                 step.Ballot is null
-                    ? $"the ballot of step '{step.StepId}' was never opened: no ballot service runs"
-                    : $"the ballot of step '{step.StepId}' is decided and the run has not heard of it"
+                    ? $"the ballot of step '{step.StepId}' was never opened: no ballot service is running"
+                    : $"the ballot of step '{step.StepId}' is decided, but the run has not received the decision"
             );
     }
 
@@ -116,7 +116,7 @@ internal static class StuckRun
     {
         if (step.TimerDueAt is not { } due)
             return InTheWay(facts, step) ?? $"the timer of step '{step.StepId}' is missing";
-        return facts.Now - due > Late ? $"the timer of step '{step.StepId}' was due {Ago(facts.Now - due)} ago and has not arrived" : null;
+        return facts.Now - due > Late ? $"the timer of step '{step.StepId}' was due {Ago(facts.Now - due)} ago and has not fired" : null;
     }
 
     /// <summary>A message of the run that was parked or has not left.</summary>
@@ -126,23 +126,23 @@ internal static class StuckRun
         {
             var letter =
                 facts.Parked.FirstOrDefault(parked => step is not null && parked.Endpoint == "agent-" + step.AgentType) ?? facts.Parked[0];
-            return $"dead letter #{letter.Id.ToString(CultureInfo.InvariantCulture)} parks its message {letter.MessageType} ({letter.Reason})";
+            return $"dead letter #{letter.Id.ToString(CultureInfo.InvariantCulture)} holds its message {letter.MessageType} ({letter.Reason})";
         }
         if (
             facts.Unsent.OrderBy(message => message.CreatedAt).FirstOrDefault(message => facts.Now - message.CreatedAt > Late) is { } unsent
         )
         {
             var cause =
-                unsent.Attempts == 0 ? "nothing delivers: the broker is away, or no process does"
+                unsent.Attempts == 0 ? "the broker is unavailable, or no process is delivering messages"
                 : unsent.LastError is { } error ? $"{unsent.Attempts} deliveries failed: {error}"
                 : $"{unsent.Attempts} deliveries failed";
-            return $"its message {unsent.MessageType} to {unsent.Endpoint} has not left for {Ago(facts.Now - unsent.CreatedAt)}: {cause}";
+            return $"its message {unsent.MessageType} to {unsent.Endpoint} is unsent after {Ago(facts.Now - unsent.CreatedAt)}: {cause}";
         }
         return null;
     }
 
     private static string NoInstance(StuckStep step, StuckFacts facts) =>
-        $"no living instance of agent {step.AgentType}"
+        $"no live instance of agent {step.AgentType}"
         + (step.Agent.LastSeenAt is { } seen ? $" (last seen {Ago(facts.Now - seen)} ago)" : " (none was seen within a day)");
 
     internal static string Ago(TimeSpan time) =>

@@ -101,7 +101,7 @@ internal static class RunMessages
             entry.Attempt,
             entry.Seq,
             null,
-            entry.Event == HistoryEvents.Stale ? "came too late" : note
+            entry.Event == HistoryEvents.Stale ? "arrived too late" : note
         );
     }
 

@@ -415,14 +415,14 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
                 HttpStatusCode.NotFound,
                 "NOT_FOUND",
                 "There is no such run",
-                $"No run {asked} is known. It may have been removed after its time."
+                $"No run {asked} is known. It may have been deleted after its retention period."
             );
         var said = JsonSerializer.Deserialize<List<BodyProblem>>(problems, MonitorJson.Options) ?? [];
         return Refusal.Of(
             HttpStatusCode.NotFound,
             "REJECTED",
             "The submission was refused",
-            $"{reason}: {said.FirstOrDefault()?.Message ?? "no problem was noted"}"
+            $"{reason}: {said.FirstOrDefault()?.Message ?? "no details were recorded"}"
         );
     }
 }

@@ -63,8 +63,8 @@ internal static class RunPages
     public static IReadOnlyList<ActionOffer> Actions(RunFile file, Viewer viewer)
     {
         var over =
-            file.Moment is not null ? "This is an earlier moment: go back to now to act."
-            : RunStatuses.IsTerminal(file.Run.Status) ? $"The run is over: {file.Run.Status}."
+            file.Moment is not null ? "You are viewing an earlier state. Return to the current state to act."
+            : RunStatuses.IsTerminal(file.Run.Status) ? $"The run has ended: {file.Run.Status}."
             : null;
         var asks = file.Steps.Any(step => step.Status == StepWords.InputWait && step.QuestionId is not null);
         return

@@ -16,7 +16,7 @@ internal sealed class RunResolve(Reads reads)
         : correlation is { } run ? await CorrelationAsync(run, cancellationToken)
         : trace is { Length: 32 } text && text.All(char.IsAsciiHexDigit) ? await TraceAsync(text.ToLowerInvariant(), cancellationToken)
         : throw Refusal.BadRequest(
-            "There is nothing to look for",
+            "A search parameter is missing",
             new BodyProblem("BAD_REQUEST", "", "Give message (a UUID), correlation (a UUID) or trace (32 hexadecimal digits).")
         );
 

@@ -29,14 +29,14 @@ internal static class RunStory
         return run.Status switch
         {
             "completed" => $"Completed in {lasted}: {Steps(all)} done{Repeated(run)}{tail}.",
-            "partial" => $"Completed in part after {lasted}: {done} of {Steps(all)} done{because}{tail}.",
+            "partial" => $"Partially completed after {lasted}: {done} of {Steps(all)} done{because}{tail}.",
             "failed" => $"Failed after {lasted}{because}{tail}.",
             "cancelled" => $"Cancelled after {lasted}{tail}.",
             "expired" => $"Its deadline passed after {lasted}, with {done + undone} of {Steps(all)} done{tail}.",
-            "cancelling" => $"Is being cancelled{Waiting(run, ballots, idle)}.",
-            "compensating" => $"Is being undone{because}{Waiting(run, ballots, idle)}.",
-            _ when stuck is not null => $"Does not move: {stuck}.",
-            _ => $"Runs for {lasted}, {done} of {Steps(all)} done{Waiting(run, ballots, idle)}.",
+            "cancelling" => $"Being cancelled{Waiting(run, ballots, idle)}.",
+            "compensating" => $"Being compensated{because}{Waiting(run, ballots, idle)}.",
+            _ when stuck is not null => $"Stuck: {stuck}.",
+            _ => $"Running for {lasted}, {done} of {Steps(all)} done{Waiting(run, ballots, idle)}.",
         };
     }
 
@@ -50,17 +50,17 @@ internal static class RunStory
         var what = step.Status switch
         {
             StepWords.Dispatched when idle?.GetValueOrDefault(step.StepId) is { RestsUntil: { } until } =>
-                $"'{step.StepId}' goes on at {until:HH:mm:ss} UTC: what agent {step.AgentType} calls is away or has asked for a pause",
+                $"'{step.StepId}' resumes at {until:HH:mm:ss} UTC: a service that agent {step.AgentType} calls is down or rate-limiting",
             StepWords.Dispatched when idle?.GetValueOrDefault(step.StepId) is { Needs: var needs } =>
                 $"'{step.StepId}' waits for agent {step.AgentType}{(needs is null ? "" : $" with {needs}")}",
-            StepWords.Dispatched => $"agent {step.AgentType} works on '{step.StepId}'{Attempt(step)}",
+            StepWords.Dispatched => $"agent {step.AgentType} is working on '{step.StepId}'{Attempt(step)}",
             StepWords.RetryWait => $"'{step.StepId}' waits for its next attempt ({step.Reason})",
             StepWords.InputWait => $"'{step.StepId}' waits for a person's answer",
             StepWords.BallotWait when ballots?.Any(ballot => ballot.Status == "people") is true =>
                 $"'{step.StepId}' waits for people to decide",
             StepWords.BallotWait => $"'{step.StepId}' waits for a ballot",
-            StepWords.CompensationWait => $"undoing '{step.StepId}' waits for its next attempt",
-            _ => $"'{step.StepId}' is being undone",
+            StepWords.CompensationWait => $"the compensation of '{step.StepId}' waits for its next attempt",
+            _ => $"'{step.StepId}' is being compensated",
         };
         return waiting.Count == 1 ? $"; {what}" : $"; {what}, and {waiting.Count - 1} more step{(waiting.Count == 2 ? "" : "s")} under way";
     }
@@ -86,9 +86,9 @@ internal static class RunStory
         return (undone, notUndone) switch
         {
             (0, 0) => "",
-            (_, 0) => $"; {Steps(undone)} undone",
-            (0, _) => $"; {Steps(notUndone)} could not be undone",
-            _ => $"; {Steps(undone)} undone, {notUndone} could not be",
+            (_, 0) => $"; {Steps(undone)} compensated",
+            (0, _) => $"; {Steps(notUndone)} could not be compensated",
+            _ => $"; {Steps(undone)} compensated, {notUndone} could not be",
         };
     }
 

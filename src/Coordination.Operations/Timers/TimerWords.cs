@@ -19,24 +19,24 @@ internal static class TimerWords
         {
             "run.timer-due.v1" => (kind is null ? null : RunTimer.Parse(kind)) switch
             {
-                RunTimerKind.Deadline => "Deadlines of runs",
-                RunTimerKind.Timeout or RunTimerKind.Look => "Looks after what runs have sent",
-                RunTimerKind.Retry => "Next attempts",
+                RunTimerKind.Deadline => "Run deadlines",
+                RunTimerKind.Timeout or RunTimerKind.Look => "Timeouts and progress checks",
+                RunTimerKind.Retry => "Retries",
                 RunTimerKind.Question => "Questions to people",
-                _ => "Stopping and undoing",
+                _ => "Cancellation and compensation",
             },
             "ballot.timer-due.v1" => "Ballots",
-            _ => "Messages sent with a delay",
+            _ => "Delayed messages",
         };
 
     private static string OfRun(string? kind, string? stepId, string? attempt) =>
         (kind is null ? null : RunTimer.Parse(kind)) switch
         {
             RunTimerKind.Deadline => "deadline of the run",
-            RunTimerKind.Window => "end of the time for undoing",
-            RunTimerKind.Stop => "end of the time running steps have to stop",
-            RunTimerKind.Look => "the next look after what the run has sent",
-            RunTimerKind.Called => "the next look after called runs that are being undone",
+            RunTimerKind.Window => "end of the compensation window",
+            RunTimerKind.Stop => "end of the grace period for running steps to stop",
+            RunTimerKind.Look => "next check on steps that have not replied",
+            RunTimerKind.Called => "next check on child runs that are being compensated",
             RunTimerKind.Timeout => $"timeout of attempt {attempt} of step {stepId}",
             RunTimerKind.Retry => $"next attempt of step {stepId}, after attempt {attempt}",
             RunTimerKind.Question => $"end of the wait for an answer at step {stepId}",

@@ -65,7 +65,7 @@ public sealed class What_a_host_is_told(Embedded embedded)
 
         var refused = Should.Throw<Host.CommandLine.CommandFailure>(() => SettingsReader.Read(configuration, Needs.None));
 
-        refused.Message.ShouldNotContain("is no setting of this program");
+        refused.Message.ShouldNotContain("is not a known setting");
     }
 
     [Theory]

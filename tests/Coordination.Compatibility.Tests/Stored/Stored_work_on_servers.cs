@@ -15,7 +15,7 @@ public sealed class Stored_work_on_servers : Stored_work
     {
         foreach (var run in database.Work.Runs.Values)
             (await TypeAsync(database, "runs", "show", run.ToString())).ShouldContain(run.ToString());
-        (await TypeAsync(database, "ballots", "verify", "--all")).ShouldContain("whole");
+        (await TypeAsync(database, "ballots", "verify", "--all")).ShouldContain("verified, intact");
     }
 
     /// <summary>A command, and what it printed.</summary>

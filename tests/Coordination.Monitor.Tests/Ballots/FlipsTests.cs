@@ -36,13 +36,13 @@ public sealed class FlipsTests
             .ShouldBe([
                 "With no from a instead of yes, no would have been decided.",
                 "With no from b instead of yes, no would have been decided.",
-                "With ABSTAIN from a instead of yes, no option would have had enough: split.",
-                "With ABSTAIN from b instead of yes, no option would have had enough: split.",
+                "With ABSTAIN from a instead of yes, no option would have had enough votes: split.",
+                "With ABSTAIN from b instead of yes, no option would have had enough votes: split.",
             ]);
 
     [Fact]
     public void A_vote_that_was_never_cast_is_tried_too() =>
-        Flips.Of(Of(["a", "b", "c"]), [For("a", "yes")]).ShouldContain("With yes from b, who was silent, yes would have been decided.");
+        Flips.Of(Of(["a", "b", "c"]), [For("a", "yes")]).ShouldContain("With yes from b, who did not vote, yes would have been decided.");
 
     [Fact]
     public void A_veto_not_made_and_one_made_are_tried()

@@ -61,18 +61,18 @@ public sealed class RuleWordsTests
                 )
             )
             .ShouldBe(
-                "Byzantine: an option needs 3 of 4 voters, so that it holds even if 1 of them lie. Voters of at least 3 model families have to be for it. "
-                    + "desk may veto, with a reason and evidence, and must be heard. Dissent of an expert for fraud goes to people. "
-                    + "A vote less than 60 % sure counts as an abstention. After a split there is 1 round of debate. Votes are signed. "
-                    + "What the voters decide 2 people approve. "
-                    + "After a split they get their time once more, then it is no; where too few vote, people are asked."
+                "Byzantine: an option needs 3 of 4 voters, so that it holds even if 1 of them lie. Voters of at least 3 model families must support the option. "
+                    + "desk may veto, with a reason and evidence, and must vote. Dissent by an expert in fraud is escalated to people. "
+                    + "A vote with a confidence below 60 % is an abstention. After a split there is 1 round of debate. Votes are signed. "
+                    + "The voters' decision needs the approval of 2 people. "
+                    + "After a split, the deadline is extended once, then no is chosen; if too few vote, people are asked."
             );
 
     [Theory]
     [InlineData(QuorumKind.Majority, "Majority: an option needs more than half of 3 voters: 2.")]
     [InlineData(QuorumKind.TwoThirds, "Two thirds: an option needs more than two thirds of 3 voters: 3.")]
     [InlineData(QuorumKind.KOfN, "1 of 3: an option needs 1 voters, and more than any other.")]
-    [InlineData(QuorumKind.Unanimity, "Unanimity: all 3 voters have to be for an option.")]
+    [InlineData(QuorumKind.Unanimity, "Unanimity: all 3 voters must vote for the same option.")]
     [InlineData(QuorumKind.Weighted, "Weighted: an option needs more than half of the weight of all 3 voters: more than 1.5 of 3.")]
     public void Each_kind_of_quorum_has_its_words(QuorumKind kind, string words) =>
         RuleWords

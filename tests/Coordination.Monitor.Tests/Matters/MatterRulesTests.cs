@@ -158,7 +158,7 @@ public sealed class NoticeSettingsTests
     [Theory]
     [InlineData("https://hooks.example.org/x", Secret, null)]
     [InlineData("http://127.0.0.1:8080/x", Secret, null)]
-    [InlineData("http://hooks.example.org/x", Secret, "needs https")]
+    [InlineData("http://hooks.example.org/x", Secret, "must use https")]
     [InlineData("https://ann:pw@hooks.example.org/x", Secret, "without a user")]
     [InlineData("ftp://hooks.example.org/x", Secret, "expected an address")]
     [InlineData("https://hooks.example.org/x", "short", "Secret")]

@@ -71,7 +71,7 @@ public abstract class When_nobody_looks(bool postgres)
                 (await ann.ReadAsync("overview"))
                     .GetProperty("attention")
                     .EnumerateArray()
-                    .Any(item => item.GetProperty("title").GetString() == "on call does not hear of what needs a person"),
+                    .Any(item => item.GetProperty("title").GetString() == "Notifications do not reach on call"),
             "the overview to say who does not hear"
         );
 

@@ -174,8 +174,8 @@ public sealed class UrgencyTests
     }
 
     [Theory]
-    [InlineData(1, "An effect is in doubt", "whether it was done")]
-    [InlineData(2, "2 effects are in doubt", "whether they were done")]
+    [InlineData(1, "An effect is in doubt", "whether it happened")]
+    [InlineData(2, "2 effects are in doubt", "whether they happened")]
     public void One_is_spoken_of_as_one(int count, string title, string detail)
     {
         var item = AttentionList.Of(Quiet with { Doubts = (count, Now) }).ShouldHaveSingleItem();

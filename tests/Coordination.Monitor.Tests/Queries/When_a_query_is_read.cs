@@ -38,9 +38,9 @@ public sealed class When_a_query_is_read
     [InlineData("stat:failed", "There is no field 'stat'.", null)]
     [InlineData("agnt:coder", "There is no field 'agnt'.", "agent:coder")]
     [InlineData("-nmae:x", "There is no field 'nmae'.", "-name:x")]
-    [InlineData("http://x", "There is no field 'http'. To look for the words, put them into quotes.", "\"http://x\"")]
-    [InlineData("status:faild", "'faild' is no status.", "status:failed")]
-    [InlineData("status>failed", "'status' has no order: write a colon.", "status:failed")]
+    [InlineData("http://x", "There is no field 'http'. To search for this text, put it in quotes.", "\"http://x\"")]
+    [InlineData("status:faild", "'faild' is not a valid status.", "status:failed")]
+    [InlineData("status>failed", "'status' does not support < or >. Use a colon.", "status:failed")]
     [InlineData("started:yesterday", "'yesterday': a time is", "started:>-2h")]
     [InlineData("started:9999-12-31", "'9999-12-31': a time is", null)]
     [InlineData("duration:>99999999999d", "'99999999999d': a duration is", null)]
@@ -48,8 +48,8 @@ public sealed class When_a_query_is_read
     [InlineData("id:xy", "'xy': an id is hexadecimal", null)]
     [InlineData("id:…9a4", "'…9a4': an id is hexadecimal", null)]
     [InlineData("name:", "'name' has no value.", "name:ticket-triage")]
-    [InlineData("\"open", "The quotation has no end.", "\"open\"")]
-    [InlineData("--", "There is no word in it", null)]
+    [InlineData("\"open", "The closing quote is missing.", "\"open\"")]
+    [InlineData("--", "A search term must contain a letter or a digit", null)]
     public void What_cannot_be_read_is_a_problem_with_its_place_and_what_could_be_meant(string text, string message, string? suggestion)
     {
         var query = QueryText.Parse("name:x " + text);

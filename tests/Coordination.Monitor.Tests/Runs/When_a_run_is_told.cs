@@ -23,11 +23,11 @@ public sealed class When_a_run_is_told
     ];
 
     [Fact]
-    public void The_end_is_one_sentence() => Story(Failed).ShouldBe("Failed after 10 s at 'code': NON_RETRYABLE; 1 step undone.");
+    public void The_end_is_one_sentence() => Story(Failed).ShouldBe("Failed after 10 s at 'code': NON_RETRYABLE; 1 step compensated.");
 
     [Fact]
     public void What_goes_on_is_one_sentence() =>
-        Story([.. Failed.Take(5)]).ShouldBe("Runs for 12 s, 1 of 3 steps done; 'code' waits for its next attempt (PROVIDER_LIMIT).");
+        Story([.. Failed.Take(5)]).ShouldBe("Running for 12 s, 1 of 3 steps done; 'code' waits for its next attempt (PROVIDER_LIMIT).");
 
     [Fact, Trait("req", "BKP-01")]
     public void What_no_worker_has_taken_waits_for_one()
@@ -42,7 +42,7 @@ public sealed class When_a_run_is_told
             .ShouldEndWith($"; '{step.StepId}' waits for agent {step.AgentType} with contract pay.v1.");
         Story(sent, new() { [step.StepId] = new IdleStep(null, Start.AddSeconds(75)) })
             .ShouldEndWith(
-                $"; '{step.StepId}' goes on at {Start.AddSeconds(75):HH:mm:ss} UTC: what agent {step.AgentType} calls is away or has asked for a pause."
+                $"; '{step.StepId}' resumes at {Start.AddSeconds(75):HH:mm:ss} UTC: a service that agent {step.AgentType} calls is down or rate-limiting."
             );
     }
 
@@ -213,14 +213,12 @@ public sealed class When_a_run_is_told
     {
         var file = File(["accepted"]).AsOf(1);
         var follows = BallotFollows.Of(file, "code", ["allow", "review"]);
-        follows["allow"].ShouldBe("'code' is carried out, and the run goes on.");
-        (follows["review"], follows[""]).ShouldBe(
-            ("'code' is not carried out: the run fails.", "'code' is not carried out: the run fails.")
-        );
+        follows["allow"].ShouldBe("'code' is executed, and the run continues.");
+        (follows["review"], follows[""]).ShouldBe(("'code' is not executed: the run fails.", "'code' is not executed: the run fails."));
         var done = File(["accepted", "step-dispatched plan 1", "step-completed plan 1"]).AsOf(3);
-        BallotFollows.Of(done, "code", ["allow"])[""].ShouldContain("what was done before is undone");
+        BallotFollows.Of(done, "code", ["allow"])[""].ShouldContain("its completed steps are compensated");
         var optional = file with { Plan = [.. file.Plan.Select(step => step with { Optional = true })] };
-        BallotFollows.Of(optional, "code", ["allow"])[""].ShouldContain("the run goes on");
+        BallotFollows.Of(optional, "code", ["allow"])[""].ShouldContain("the run continues");
     }
 
     [Fact, Trait("req", "TRC-03")]

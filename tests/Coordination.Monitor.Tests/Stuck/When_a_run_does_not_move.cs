@@ -17,9 +17,9 @@ public sealed class When_a_run_does_not_move
     [Fact, Trait("req", "BKP-01")]
     public void It_is_not_stuck_while_it_waits_for_a_worker_and_says_for_which()
     {
-        Waits(Sent(Gone)).ShouldBe("no living instance of agent coder (last seen 12 min ago)");
+        Waits(Sent(Gone)).ShouldBe("no live instance of agent coder (last seen 12 min ago)");
         Waits(Sent(new AgentPresence(2, Now.AddSeconds(-45), 0)))
-            .ShouldBe("no instance of agent coder has taken step 'code'; the last one was heard of 45 s ago and has probably stopped");
+            .ShouldBe("no instance of agent coder has taken step 'code'; the last one was seen 45 s ago and has probably stopped");
         Waits(Sent(Idle) with { Claim = new StuckClaim(null, Now, Now.AddYears(100), "contract coder.v2") })
             .ShouldBe("step 'code' waits for a worker of agent coder with contract coder.v2");
     }
@@ -31,13 +31,13 @@ public sealed class When_a_run_does_not_move
     [Fact]
     public void A_claim_that_ran_out_and_was_not_taken_over_is_named() =>
         Reason(Sent(Idle) with { Claim = new StuckClaim("w1", Now.AddMinutes(-5), Now.AddSeconds(-40)) })
-            .ShouldBe("the claim of worker w1 on step 'code' ended 40 s ago and nobody took it over");
+            .ShouldBe("the lease of worker w1 on step 'code' expired 40 s ago and no worker took over");
 
     [Fact]
     public void The_dead_letter_that_parks_its_message_is_named() =>
         StuckRun
             .Of(Facts(Sent(Idle)) with { Parked = [new ParkedMessage(17, "step.execute.v1", "agent-coder", "CONTRACT_INVALID")] })
-            .Reason.ShouldBe("dead letter #17 parks its message step.execute.v1 (CONTRACT_INVALID)");
+            .Reason.ShouldBe("dead letter #17 holds its message step.execute.v1 (CONTRACT_INVALID)");
 
     [Fact]
     public void The_message_that_has_not_left_is_named() =>
@@ -48,11 +48,11 @@ public sealed class When_a_run_does_not_move
                     Unsent = [new UnsentMessage("step.execute.v1", "agent-coder", Now.AddSeconds(-45), 3, "no route")],
                 }
             )
-            .Reason.ShouldBe("its message step.execute.v1 to agent-coder has not left for 45 s: 3 deliveries failed: no route");
+            .Reason.ShouldBe("its message step.execute.v1 to agent-coder is unsent after 45 s: 3 deliveries failed: no route");
 
     [Fact]
     public void A_step_that_idle_workers_do_not_take_is_named() =>
-        Reason(Sent(Idle)).ShouldBe("step 'code' was sent to agent coder, and none of 2 living instance(s) has taken it");
+        Reason(Sent(Idle)).ShouldBe("step 'code' was sent to agent coder, and none of 2 live instance(s) has taken it");
 
     [Fact]
     public void A_step_behind_others_waits_its_turn() => Reason(Sent(Busy)).ShouldBeNull();
@@ -78,8 +78,8 @@ public sealed class When_a_run_does_not_move
         var step = Sent(Gone) with { Status = StepWords.BallotWait };
         Reason(step with { Ballot = new StuckBallot(true, Now.AddMinutes(1)) }).ShouldBeNull();
         Reason(step with { Ballot = new StuckBallot(true, Now.AddMinutes(-1)) })
-            .ShouldBe("the ballot of step 'code' should have ended 60 s ago: its service does not answer");
-        Reason(step).ShouldBe("the ballot of step 'code' was never opened: no ballot service runs");
+            .ShouldBe("the ballot of step 'code' should have ended 60 s ago: the ballot service does not respond");
+        Reason(step).ShouldBe("the ballot of step 'code' was never opened: no ballot service is running");
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class When_a_run_does_not_move
     {
         var step = Sent(Gone) with { Status = StepWords.RetryWait, TimerDueAt = null };
         Reason(step with { TimerDueAt = Now.AddMinutes(3) }).ShouldBeNull();
-        Reason(step with { TimerDueAt = Now.AddMinutes(-3) }).ShouldBe("the timer of step 'code' was due 3 min ago and has not arrived");
+        Reason(step with { TimerDueAt = Now.AddMinutes(-3) }).ShouldBe("the timer of step 'code' was due 3 min ago and has not fired");
         Reason(step).ShouldBe("the timer of step 'code' is missing");
     }
 
@@ -102,7 +102,7 @@ public sealed class When_a_run_does_not_move
 
     [Fact]
     public void A_run_without_a_step_under_way_goes_nowhere() =>
-        StuckRun.Of(Facts()).Reason.ShouldBe("no step is under way, and nothing will start one");
+        StuckRun.Of(Facts()).Reason.ShouldBe("no step is in progress, and nothing will start one");
 
     /// <summary>What it waits for; the run is not stuck for it.</summary>
     private static string? Waits(StuckStep step)

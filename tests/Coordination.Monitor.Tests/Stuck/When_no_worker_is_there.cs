@@ -36,7 +36,7 @@ public abstract class StandstillContract
         var waits = await host.GetAsync($"runs/{run}/waits");
         waits.GetProperty("stuck").GetString()!.ShouldContain("coder");
         waits.GetProperty("rows")[0].GetProperty("why").GetString()!.ShouldContain("coder");
-        (await host.GetAsync($"runs/{run}")).GetProperty("story").GetString()!.ShouldStartWith("Does not move: ");
+        (await host.GetAsync($"runs/{run}")).GetProperty("story").GetString()!.ShouldStartWith("Stuck: ");
         // Whatever happens to it takes the mark away.
         await host.Runs.CancelAsync(run, "ada", force: true, cancellationToken: TestContext.Current.CancellationToken);
         await host.ListedAsync(

@@ -35,7 +35,7 @@ public sealed class When_the_broker_does_not_answer
             Patience,
             "flow to say that the broker does not answer"
         );
-        flow.GetProperty("brokerNote").GetString()!.ShouldStartWith("The broker does not answer");
+        flow.GetProperty("brokerNote").GetString()!.ShouldStartWith("The broker does not respond");
         slowest.ShouldBeLessThan(TimeSpan.FromSeconds(1));
 
         proxy.Resume();

@@ -140,8 +140,8 @@ public abstract class WorkContract
         );
         var ballot = rows[0].GetProperty("ballotId").GetGuid();
         var options = (await host.GetAsync($"ballots/{ballot}", "approver")).GetProperty("options");
-        options[0].GetProperty("follows").GetString().ShouldBe("'pay' is carried out, and the run goes on.");
-        options[1].GetProperty("follows").GetString().ShouldBe("'pay' is not carried out: the run fails.");
+        options[0].GetProperty("follows").GetString().ShouldBe("'pay' is executed, and the run continues.");
+        options[1].GetProperty("follows").GetString().ShouldBe("'pay' is not executed: the run fails.");
         await host.Ballots.AnswerAsync(ballot, "refund", "ada", "known customer", null, TestContext.Current.CancellationToken);
         var now = await host.UntilAsync(
             $"runs/{run}",
@@ -492,7 +492,7 @@ public sealed class EmbeddedWork : WorkContract
     private protected override void Broker(JsonElement flow)
     {
         flow.GetProperty("queues").ValueKind.ShouldBe(JsonValueKind.Null);
-        flow.GetProperty("brokerNote").GetString()!.ShouldStartWith("There is no broker");
+        flow.GetProperty("brokerNote").GetString()!.ShouldStartWith("No broker is configured");
     }
 }
 
