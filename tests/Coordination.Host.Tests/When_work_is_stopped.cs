@@ -33,6 +33,20 @@ public sealed class When_work_is_stopped
     }
 
     [Fact]
+    public async Task Pause_is_an_alias_of_stop()
+    {
+        var database = await DatabaseAsync();
+
+        var paused = await Typed.RunAsync("pause", "agent", "refund", "--note", "double bookings", "--database", database);
+        var shown = await Typed.RunAsync("stops", "--json", "--database", database);
+
+        (paused.ExitCode, paused.Error).ShouldBe((ExitCode.Ok, ""));
+        var stop = shown.Json.EnumerateArray().Single();
+        stop.GetProperty("covers").GetString().ShouldBe("agent:refund");
+        stop.GetProperty("note").GetString().ShouldBe("double bookings");
+    }
+
+    [Fact]
     public async Task Whoever_gives_a_name_that_nobody_has_is_told_and_may_have_meant_another()
     {
         var database = await DatabaseAsync();

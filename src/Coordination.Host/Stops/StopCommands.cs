@@ -46,6 +46,7 @@ internal static class StopCommands
             "coordination stop everything --for 600",
             "coordination stop tree 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
         );
+        command.Aliases.Add("pause");
         Invocation.Attach(
             command,
             terminal,
