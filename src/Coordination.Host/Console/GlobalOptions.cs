@@ -31,8 +31,7 @@ internal static class GlobalOptions
     public static Option<double?> ConnectTimeout { get; } =
         new Option<double?>("--connect-timeout")
         {
-            Description =
-                "Seconds to wait for a broker or database that is unreachable. Default: 10; host and migrate wait indefinitely.",
+            Description = "Seconds to wait for a broker or database that is unreachable. Default: 10; host and migrate wait indefinitely.",
             HelpName = "SECONDS",
             Recursive = true,
         }.Within(0, 86_400, "--connect-timeout must be from 0 to 86400 seconds.");
