@@ -91,13 +91,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         }
 
         // What a page without commands says in a sentence.
-        private static string Added(string page) =>
-            page switch
-            {
-                "README.md" => "dotnet add package Coordination.Workers\ndotnet add package Microsoft.Extensions.Hosting --version 10.0.15",
-                Client => "dotnet add package Coordination.Client",
-                _ => Checkout.Read(page),
-            };
+        private static string Added(string page) => page == Client ? "dotnet add package Coordination.Client" : Checkout.Read(page);
 
         private static string NameOf(string page) => page.Replace('/', '-')[..^".md".Length];
     }

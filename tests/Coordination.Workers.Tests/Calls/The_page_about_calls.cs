@@ -96,7 +96,7 @@ public sealed partial class The_page_about_calls
             .Select(match => match.Groups["code"].Value)
             .ToList();
 
-        blocks.Count.ShouldBe(3);
+        blocks.Count.ShouldBe(2);
         foreach (var block in blocks)
             code.ShouldContain(Lines(block), Case.Sensitive);
     }

@@ -1,0 +1,121 @@
+using System.ComponentModel.DataAnnotations;
+using Coordination.Contracts;
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.EndToEnd.Tests.Manual;
+
+/// <summary>The agent that README.md shows, and the run of it that docs/testing.md shows.</summary>
+public sealed class The_agent_of_the_readme : IDisposable
+{
+    private static readonly Complaint Broken = new("A-17", "The cup arrived broken.");
+    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("readme-");
+
+    public sealed record Complaint(string Order, string Text);
+
+    public sealed record Refund([property: Range(1, 10_000)] int Cents);
+
+    public sealed class RefundAgent(IChatClient model, IBank bank) : IAgent<Complaint, Refund>
+    {
+        public async Task<Refund> ExecuteAsync(Complaint complaint, AgentContext context, CancellationToken cancellationToken)
+        {
+            // The answer is validated and recorded. After a crash, the next attempt reads it from the journal.
+            var refund = await context.Ask<Refund>(model, [new(ChatRole.User, $"What do we refund? {complaint.Text}")]);
+            // Every attempt uses the same idempotency key, so a bank that honors the key pays once.
+            await context.Effect(
+                "refund",
+                EffectClass.Keyed,
+                refund,
+                (key, token) => bank.RefundAsync(key, complaint.Order, refund.Cents, token)
+            );
+            return refund;
+        }
+    }
+
+    public interface IBank
+    {
+        Task RefundAsync(string key, string order, int cents, CancellationToken cancellationToken);
+    }
+
+    [Fact]
+    public async Task Completes_a_run_in_one_process()
+    {
+        var (ct, file, bank) = (TestContext.Current.CancellationToken, Path.Combine(folder.FullName, "test.db"), new FakeBank());
+        using var model = new FakeModel("""{"cents":900}""");
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+
+        builder.Services.AddCoordination(c => c.UseInMemory().UseSqlite(file).AddRuns());
+        builder.Services.AddSingleton<IChatClient>(model).AddSingleton<IBank>(bank).AddAgent<RefundAgent>("refund");
+        using var host = builder.Build();
+        await host.StartAsync(ct);
+
+        var runs = host.Services.GetRequiredService<RunClient>();
+        var plan = Plan.Named("complaint").Step("pay", "refund", new Complaint("A-17", "The cup arrived broken."));
+        var run = await runs.WaitAsync(await runs.SubmitAsync(plan, cancellationToken: ct), TimeSpan.FromMinutes(1), ct);
+        run.Status.ShouldBe("completed");
+
+        bank.Calls.ShouldHaveSingleItem().Cents.ShouldBe(900);
+        await host.StopAsync(ct);
+    }
+
+    [Fact]
+    public async Task Calls_neither_the_model_nor_the_bank_in_a_second_attempt()
+    {
+        using var model = new FakeModel("""{"cents":900}""");
+        var (bank, first) = (new FakeBank(), new TestAgentContext());
+        var refund = await new RefundAgent(model, bank).ExecuteAsync(Broken, first, CancellationToken.None);
+
+        (await new RefundAgent(model, bank).ExecuteAsync(Broken, await first.NextAttemptAsync(), CancellationToken.None)).ShouldBe(refund);
+
+        (model.Prompts.Count, bank.Calls.Count).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task Repeats_the_key_when_the_response_of_the_bank_is_lost()
+    {
+        using var model = new FakeModel("""{"cents":900}""");
+        var bank = new FakeBank { LosesFirstResponse = true };
+
+        await new RefundAgent(model, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None);
+
+        bank.Calls.Count.ShouldBe(2);
+        bank.Calls.Distinct().ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task Pays_no_amount_outside_the_range()
+    {
+        using var model = new FakeModel("""{"cents":10001}""", """{"cents":10001}""");
+        var bank = new FakeBank();
+
+        var failure = await Should.ThrowAsync<EffectFailure>(
+            new RefundAgent(model, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None)
+        );
+
+        failure.Code.ShouldBe(ReasonCode.QualityRejected);
+        bank.Calls.ShouldBeEmpty();
+    }
+
+    public void Dispose()
+    {
+        Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
+        folder.Delete(recursive: true);
+    }
+
+    private sealed class FakeBank : IBank
+    {
+        public List<(string Key, int Cents)> Calls { get; } = [];
+
+        public bool LosesFirstResponse { get; init; }
+
+        public Task RefundAsync(string key, string order, int cents, CancellationToken cancellationToken)
+        {
+            Calls.Add((key, cents));
+            return LosesFirstResponse && Calls.Count == 1 ? throw new IOException("The connection broke.") : Task.CompletedTask;
+        }
+    }
+}
