@@ -52,7 +52,7 @@ public sealed class When_a_team_changes(Street street)
 
         var refused = await street.TypeAsync("remove", green, "--management", street.Management);
         refused.ExitCode.ShouldBe(ExitCode.Failed, refused.All);
-        refused.All.ShouldContain("1 steps are with the agents of team");
+        refused.All.ShouldContain("Unfinished steps: 1.");
         await (await OpenAsync(before)).DisposeAsync();
 
         var removed = await street.TypeAsync("remove", green, "--anyway", "--management", street.Management);
@@ -78,7 +78,7 @@ public sealed class When_a_team_changes(Street street)
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
         typed.Out.ShouldNotContain("passwords");
         typed.Error.ShouldContain("agents pluto-work; voters pluto-vote; tenant pluto");
-        typed.Error.ShouldContain("Its passwords stay, and are not shown again");
+        typed.Error.ShouldContain("The passwords are unchanged and are not shown again");
         await (await street.ConnectAsync("pluto")).DisposeAsync();
     }
 
@@ -113,7 +113,7 @@ public sealed class When_a_team_changes(Street street)
         var typed = await street.TypeAsync("add", street.NameOf("blue"), "--agents", "other-work", "--management", street.Management);
 
         typed.ExitCode.ShouldBe(ExitCode.Failed, typed.All);
-        typed.All.ShouldContain("steps are with blue-work");
+        typed.All.ShouldContain("would lose blue-work");
         street.Open(run);
         (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
     }

@@ -20,7 +20,7 @@ public sealed class When_settings_are_read : IDisposable
     [InlineData("host --broker http://x --database Host=x", "amqp://user:password@host:5672/vhost", "Coordination:Broker")]
     [InlineData("host --broker amqp://x --database Nothing=x", "Coordination:Database cannot be read", "Host=...")]
     [InlineData("migrate --database postgres://ann:p@127.0.0.1:1#ss@db/x", "Coordination:Database cannot be read", "%23")]
-    [InlineData("teams remove x --management http://ann:p@127.0.0.1:1#ss@mq", "--management is no address", "%23")]
+    [InlineData("teams remove x --management http://ann:p@127.0.0.1:1#ss@mq", "--management needs a URL", "%23")]
     [InlineData("host --broker amqp://x --database Database=x", "Coordination:Database names no Host", "Host=...")]
     [InlineData("host --broker amqp://x --database Host=x --urls 8080", "Coordination:Urls (--urls) holds \"8080\"", "http://")]
     [InlineData(

@@ -1,28 +1,17 @@
 using System.CommandLine;
-using System.Net;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Startup;
 using Coordination.Monitor;
 using Coordination.Persistence;
 
 namespace Coordination.Host.Teams;
 
-/// <summary>How the broker knows a team's user.</summary>
-internal enum BrokerLogin
-{
-    Unknown,
-    Missing,
-    Certified,
-    HasPassword,
-}
-
-/// <summary>What a command about teams does at the broker: through its management interface where that is named, otherwise by saying what is to be done.</summary>
-internal static class TeamBroker
+/// <summary>The broker's part of a team command: applied through the management API, or else printed as commands.</summary>
+internal abstract class TeamBroker : IDisposable
 {
     public static readonly Option<Uri?> Management = new("--management")
     {
         Description =
-            "The broker's management interface, http[s]://user:password@host:15672. Without it, what is to be done at the broker is shown.",
+            "RabbitMQ's management API with an administrator's login: http[s]://user:password@host:15672[/prefix]. Without it, the broker commands are printed.",
         HelpName = "ADDRESS",
         CustomParser = given =>
         {
@@ -31,115 +20,57 @@ internal static class TeamBroker
                 && Uri.TryCreate(token.Value, UriKind.Absolute, out var address)
                 && address.Scheme is "http" or "https"
                 && address.UserInfo.Contains(':', StringComparison.Ordinal)
-                // Else the password has ended early, and a piece of it stands for the host.
+                // An unescaped character in the password would make part of the password the host name.
                 && !(address.PathAndQuery + address.Fragment).Contains('@', StringComparison.Ordinal)
             )
                 return address;
             given.AddError(
-                "--management is no address with a user: http://admin:password@localhost:15672. A password has @ / ? # as %40 %2F %3F %23."
+                "--management needs a URL with a user and password: http://admin:password@localhost:15672. In the password, write @ / ? # as %40 %2F %3F %23."
             );
             return null;
         },
     };
 
-    private static readonly TimeSpan BrokerStarts = TimeSpan.FromSeconds(30);
+    /// <summary>The commands that an operator still has to run.</summary>
+    public virtual IReadOnlyList<string> Commands => [];
 
-    /// <summary>Takes the user away.</summary>
-    /// <returns>What is left to do there.</returns>
-    public static async Task<IReadOnlyList<string>> RemoveAsync(Invocation invocation, string login, CancellationToken cancellationToken)
-    {
-        if (invocation.Arguments.GetValue(Management) is not { } address)
-            return [$"rabbitmqctl delete_user '{login}'"];
-        using var broker = new ManagementInterface(address);
-        await AskAsync(broker.RemoveAsync(login, cancellationToken));
-        return [];
-    }
+    /// <summary>The user's permissions in other virtual hosts. Such a user is never deleted and keeps its password.</summary>
+    public virtual IReadOnlyList<string> OtherVirtualHosts => [];
 
-    /// <summary>Gives the user its rights, and its password where it has a new one.</summary>
-    /// <returns>What is left to do there; empty where the management interface has done it.</returns>
-    public static async Task<IReadOnlyList<string>> PutAsync(
+    /// <summary>Whether the user is known to have no permissions here, as after an unfinished <c>teams add</c>.</summary>
+    public virtual bool IsMissing => false;
+
+    /// <summary>Whether the user is known to log in with a certificate only.</summary>
+    public virtual bool UsesCertificate => false;
+
+    /// <exception cref="CommandFailure">The management API is unreachable, or its user is not an administrator.</exception>
+    public static async Task<TeamBroker> OpenAsync(
         Invocation invocation,
-        TeamPlace place,
-        TeamUser user,
-        TeamSecrets? secrets,
+        TeamTarget target,
+        string login,
         CancellationToken cancellationToken
-    )
-    {
-        var putsUser = secrets is not null || invocation.Arguments.GetValue(TeamSecrets.Certificate);
-        if (invocation.Arguments.GetValue(Management) is not { } address)
-            return user.Commands(place.VirtualHost, secrets?.Broker) is var commands && putsUser ? commands : [commands[1]];
-        using var broker = new ManagementInterface(address);
-        if (putsUser)
-            await AskAsync(broker.PutUserAsync(user.Login, secrets?.Broker, cancellationToken));
-        await AskAsync(broker.PutRightsAsync(user, place.VirtualHost, cancellationToken));
-        return [];
-    }
+    ) =>
+        invocation.Arguments.GetValue(Management) is { } address
+            ? await ManagedBroker.SignInAsync(invocation, address, target, login, cancellationToken)
+            : new PrintedBroker(target.VirtualHost, login);
 
-    public static async Task<BrokerLogin> FindAsync(Invocation invocation, Team team, CancellationToken cancellationToken)
-    {
-        if (invocation.Arguments.GetValue(Management) is not { } address)
-            return BrokerLogin.Unknown;
-        using var broker = new ManagementInterface(address);
-        var has = broker.HasPasswordAsync(team.Login, cancellationToken);
-        await AskAsync(has);
-        return await has switch
-        {
-            null => BrokerLogin.Missing,
-            false => BrokerLogin.Certified,
-            true => BrokerLogin.HasPassword,
-        };
-    }
+    /// <summary>Checks, without changing anything, that the change can be applied.</summary>
+    public virtual Task CheckAsync(TeamChange change, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>It may just have been started: a command that makes a login comes right after that.</summary>
-    public static async Task AnswersAsync(Invocation invocation, CancellationToken cancellationToken)
-    {
-        if (invocation.Arguments.GetValue(Management) is not { } address)
-            return;
-        using var broker = new ManagementInterface(address);
-        await new Patience(invocation.Patience(BrokerStarts), TimeProvider.System, invocation.Output.Note).UntilAnswersAsync(
-            $"RabbitMQ's management at {address.Host}:{address.Port}",
-            async token =>
-            {
-                try
-                {
-                    await broker.HasPasswordAsync("nobody", token);
-                    return new Finding.Answers();
-                }
-                catch (HttpRequestException away) when (away.StatusCode is null or >= HttpStatusCode.InternalServerError)
-                {
-                    return new Finding.Away(away.GetBaseException().Message);
-                }
-                catch (HttpRequestException)
-                {
-                    // It answers, and the command's own request says what it does not do.
-                    return new Finding.Answers();
-                }
-            },
-            cancellationToken
-        );
-    }
+    /// <summary>Checks, without changing anything, that the team can be removed.</summary>
+    public virtual Task CheckRemovalAsync(Team team, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static async Task AskAsync(Task asked)
-    {
-        try
-        {
-            await asked;
-        }
-        catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-        {
-            throw new CommandFailure(
-                ExitCode.WrongCredentials,
-                "The broker's management interface refuses the user or the password of --management. Nothing was changed.",
-                inner: refused
-            );
-        }
-        catch (Exception error) when (error is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
-        {
-            throw new CommandFailure(
-                ExitCode.Unreachable,
-                $"The broker's management interface does not do it: {error.GetBaseException().Message} Run the same command again.",
-                inner: error
-            );
-        }
-    }
+    /// <summary>Takes away what the team loses. It runs before the database changes, so that a repeated command still knows what that is.</summary>
+    public virtual Task WithdrawAsync(TeamChange change, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Gives the user its permissions, and its new credential if there is one.</summary>
+    public abstract Task GrantAsync(TeamChange change, BrokerCredential? credential, CancellationToken cancellationToken);
+
+    public abstract Task RemoveAsync(Team team, CancellationToken cancellationToken);
+
+    public virtual void Dispose() { }
 }
+
+/// <summary>How a user logs in to the broker.</summary>
+/// <param name="Password">Null: with a certificate.</param>
+internal sealed record BrokerCredential(string? Password);

@@ -1,39 +1,56 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Coordination.Host.CommandLine;
+using Coordination.Monitor;
+using Npgsql;
 
 namespace Coordination.Host.Teams;
 
-/// <summary>The passwords of a team's programs.</summary>
-/// <param name="Broker">Null: a certificate takes its place.</param>
-/// <param name="Database">Of the role.</param>
-/// <param name="AreNew">Whether they are shown.</param>
-internal sealed record TeamSecrets(string? Broker, string Database, bool AreNew)
+/// <summary>The credentials that a command sets.</summary>
+/// <param name="Broker">Null keeps the user's credential.</param>
+/// <param name="Database">Null keeps the role's password.</param>
+/// <param name="AreGenerated">Generated passwords are printed; those from files are not.</param>
+internal sealed record TeamSecrets(BrokerCredential? Broker, string? Database, bool AreGenerated)
 {
     public static readonly Option<string?> Passwords = new("--passwords")
     {
-        Description = "A folder with the files broker and database, each with a password to set. Default: new ones, shown once.",
+        Description =
+            "Read the passwords from the files `broker` and `database` in this folder. Default: generate them and print them once.",
         HelpName = "FOLDER",
     };
 
     public static readonly Option<bool> Certificate = new("--certificate")
     {
-        Description = "At the broker its programs show a certificate that is made out to the user's name, and have no password.",
+        Description = "Give the broker user no password: its programs log in with a client certificate issued to the user's name.",
     };
 
-    /// <summary>For the output: what came out of a file stays there.</summary>
-    public object? Fresh => AreNew ? new { Broker, Database } : null;
+    public static readonly Option<bool> PlainPassword = new("--plain-password")
+    {
+        Description = "Send the database password itself, for servers that refuse hashed passwords. Requires TLS. The server may log it.",
+    };
 
-    public static TeamSecrets New(Invocation invocation) =>
-        new(invocation.Arguments.GetValue(Certificate) ? null : NewPassword(), NewPassword(), AreNew: true);
+    /// <summary>The passwords for <c>--json</c>.</summary>
+    public object? Printed => AreGenerated ? new { Broker = Broker?.Password, Database } : null;
 
-    /// <summary>Those in the folder that was named; null where none was.</summary>
-    /// <exception cref="CommandFailure">A file is missing, empty or longer than a password.</exception>
-    public static TeamSecrets? Given(Invocation invocation)
+    /// <summary>Keeps the passwords, except that <c>--certificate</c> clears the broker's.</summary>
+    public static TeamSecrets Unchanged(Invocation invocation) =>
+        new(invocation.Arguments.GetValue(Certificate) ? new BrokerCredential(Password: null) : null, null, AreGenerated: false);
+
+    public static TeamSecrets Generate(Invocation invocation, bool usesCertificate = false) =>
+        new(
+            new BrokerCredential(usesCertificate || invocation.Arguments.GetValue(Certificate) ? null : NewPassword()),
+            NewPassword(),
+            AreGenerated: true
+        );
+
+    /// <summary>Reads the passwords from the folder in <c>--passwords</c>; returns null without that option.</summary>
+    /// <exception cref="CommandFailure">A file is missing, is empty or has several lines.</exception>
+    public static TeamSecrets? FromFiles(Invocation invocation)
     {
         if (invocation.Arguments.GetValue(Passwords) is not { } folder)
             return null;
-        return new TeamSecrets(invocation.Arguments.GetValue(Certificate) ? null : Read("broker"), Read("database"), AreNew: false);
+        var broker = new BrokerCredential(invocation.Arguments.GetValue(Certificate) ? null : Read("broker"));
+        return new TeamSecrets(broker, Read("database"), AreGenerated: false);
 
         string Read(string name)
         {
@@ -42,9 +59,9 @@ internal sealed record TeamSecrets(string? Broker, string Database, bool AreNew)
             {
                 return File.ReadAllText(file).TrimEnd('\r', '\n') is { Length: > 0 } password
                     ? password.Contains('\n', StringComparison.Ordinal)
-                        ? throw new CommandFailure(ExitCode.Usage, $"{file} has several lines: it holds one password for the {name}.")
+                        ? throw new CommandFailure(ExitCode.Usage, $"{file} has several lines: it must contain only the {name} password.")
                         : password
-                    : throw new CommandFailure(ExitCode.Usage, $"{file} is empty: it holds the password for the {name}.");
+                    : throw new CommandFailure(ExitCode.Usage, $"{file} is empty: it must contain the {name} password.");
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
@@ -52,6 +69,22 @@ internal sealed record TeamSecrets(string? Broker, string Database, bool AreNew)
             }
         }
     }
+
+    /// <summary>Refuses <c>--plain-password</c> unless the settings rule out an unencrypted connection.</summary>
+    public static void RequireTlsForPlainPassword(Invocation invocation, TeamTarget target)
+    {
+        if (
+            invocation.Arguments.GetValue(PlainPassword)
+            && target.Connection.SslMode is not (SslMode.Require or SslMode.VerifyCA or SslMode.VerifyFull)
+        )
+            throw TeamChecks.Refusal(
+                "--plain-password needs TLS: set SSL Mode to VerifyFull, VerifyCA or Require in --database.",
+                ExitCode.Usage
+            );
+    }
+
+    public RolePassword? ForRole(Invocation invocation) =>
+        Database is null ? null : new RolePassword(Database, invocation.Arguments.GetValue(PlainPassword));
 
     private static string NewPassword() => RandomNumberGenerator.GetHexString(48, lowercase: true);
 }

@@ -1,16 +1,19 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Coordination.Persistence;
 using Npgsql;
 
 namespace Coordination.Monitor;
 
-/// <summary>Makes, changes and removes teams in the database, each in one transaction.</summary>
+/// <summary>Reads and changes teams in the database.</summary>
 internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore store)
 {
-    /// <summary>Whoever waits for such a lock keeps all others waiting: no more often than this.</summary>
-    private const int MostTimes = 6;
+    /// <summary>Each attempt that waits for a table lock blocks other work, so there are few.</summary>
+    private const int MaxAttempts = 6;
 
-    /// <summary>What is wrong with a team as it is asked for; empty when nothing is.</summary>
+    private static readonly TimeSpan SessionsEndWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>Validates a requested team and returns its errors.</summary>
     public static IEnumerable<string> Faults(Team team, IReadOnlyList<Team> others)
     {
         if (!TeamName().IsMatch(team.Name))
@@ -18,7 +21,7 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
         foreach (var type in team.Types.Where(type => !AgentType().IsMatch(type)))
             yield return $"'{type}' is no agent type: 1 to 64 of a-z 0-9 -.";
         if (!Tenant().IsMatch(team.Tenant))
-            yield return $"'{team.Tenant}' is no tenant for a team: 1 to 64 of a-z 0-9 -.";
+            yield return $"'{team.Tenant}' is not a valid tenant: use 1 to 64 of a-z 0-9 -.";
         if (team.ForPeople && team.Types.Any())
             yield return "A team that speaks for people has no agents and no voters: what an agent says is never a person's word.";
         foreach (var other in others.Where(other => other.Name != team.Name))
@@ -30,40 +33,88 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
 
     public Task<IReadOnlyList<Team>> ListAsync(CancellationToken cancellationToken) => store.ListAsync(cancellationToken);
 
-    /// <summary>Steps and votes that wait for the team's agents or are being done by them.</summary>
-    public async Task<long> OpenWorkAsync(Team team, CancellationToken cancellationToken)
+    public Task<RoleState> RoleAsync(string login, CancellationToken cancellationToken) =>
+        RoleState.ReadAsync(database, login, cancellationToken);
+
+    /// <summary>Counts the unfinished steps and votes of these agent types. If a table lock blocks the count, it ends the login's sessions and counts again.</summary>
+    public async Task<long> OpenWorkAsync(string login, IEnumerable<string> agentTypes, CancellationToken cancellationToken)
     {
-        await using var command = database.CreateCommand(
-            """
-            SELECT (SELECT count(*) FROM coordination.step_claim WHERE state = 'open' AND agent_type = ANY ($1))
-              + (SELECT count(*) FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.steps::json) AS s(step)
-                 WHERE r.ended_at IS NULL AND s.step ->> 'agentType' = ANY ($1) AND s.step ->> 'status' NOT IN ('done', 'failed', 'skipped', 'cancelled', 'compensated')
-                   AND NOT EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = r.run_id AND c.step_id = s.step ->> 'id' AND c.state = 'open'))
-            """
-        );
-        command.Parameters.AddWithValue(team.Types.ToArray());
-        return (long)(await command.ExecuteScalarAsync(cancellationToken))!;
+        var open = 0L;
+        try
+        {
+            await OnceAsync(["SET LOCAL lock_timeout = '1s'"], CountAsync, cancellationToken);
+        }
+        catch (PostgresException blocked) when (IsBlocked(blocked))
+        {
+            await RetryAsync([TeamRole.LockTimeout, TeamRole.EndSessions(login, everywhere: false)], CountAsync, cancellationToken);
+        }
+        return open;
+
+        async Task CountAsync(NpgsqlConnection connection)
+        {
+            await using var command = new NpgsqlCommand(
+                """
+                SELECT (SELECT count(*) FROM coordination.step_claim WHERE state = 'open' AND agent_type = ANY ($1))
+                  + (SELECT count(*) FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.steps::json) AS s(step)
+                     WHERE r.ended_at IS NULL AND s.step ->> 'agentType' = ANY ($1) AND s.step ->> 'status' NOT IN ('done', 'failed', 'skipped', 'cancelled', 'compensated')
+                       AND NOT EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = r.run_id AND c.step_id = s.step ->> 'id' AND c.state = 'open'))
+                """,
+                connection
+            );
+            command.Parameters.AddWithValue(agentTypes.ToArray());
+            open = (long)(await command.ExecuteScalarAsync(cancellationToken))!;
+        }
     }
 
-    /// <summary>In one transaction. Rights are given under locks that running work may hold in another order: then it gives way, and tries again.</summary>
-    public async Task RunAsync(IReadOnlyList<string> statements, CancellationToken cancellationToken)
+    /// <summary>Terminates the login's sessions, in all databases or in this one, and waits until they are gone.</summary>
+    /// <exception cref="TimeoutException">A session is still there.</exception>
+    public async Task EndSessionsAsync(string login, bool everywhere, CancellationToken cancellationToken)
     {
-        for (var times = 1; ; times++)
+        var open = await SessionsAsync();
+        await RunAsync([TeamRole.LockTimeout, TeamRole.EndSessions(login, everywhere)], cancellationToken);
+        var start = Stopwatch.GetTimestamp();
+        while (open.Intersect(await SessionsAsync()).Any())
+        {
+            if (Stopwatch.GetElapsedTime(start) > SessionsEndWithin)
+                throw new TimeoutException($"A database session of {login} did not end. Find it in pg_stat_activity.");
+            await Task.Delay(TimeSpan.FromMilliseconds(50), cancellationToken);
+        }
+
+        async Task<int[]> SessionsAsync()
+        {
+            await using var command = database.CreateCommand($"SELECT ARRAY({TeamRole.Sessions(login, everywhere)})");
+            return (int[])(await command.ExecuteScalarAsync(cancellationToken))!;
+        }
+    }
+
+    /// <summary>Runs the statements in one transaction. Running work may hold their locks: the transaction then rolls back and is retried.</summary>
+    public Task RunAsync(IReadOnlyList<string> statements, CancellationToken cancellationToken) =>
+        RunAsync(statements, () => Task.CompletedTask, cancellationToken);
+
+    /// <summary>Runs the statements in one transaction, which commits only if <paramref name="beforeCommit"/> succeeds.</summary>
+    public Task RunAsync(IReadOnlyList<string> statements, Func<Task> beforeCommit, CancellationToken cancellationToken) =>
+        RetryAsync(statements, _ => beforeCommit(), cancellationToken);
+
+    private static bool IsBlocked(PostgresException error) =>
+        error.SqlState is PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable;
+
+    private async Task RetryAsync(IReadOnlyList<string> statements, Func<NpgsqlConnection, Task> then, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await OnceAsync(statements, cancellationToken);
+                await OnceAsync(statements, then, cancellationToken);
                 return;
             }
-            catch (PostgresException busy)
-                when (times < MostTimes && busy.SqlState is (PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable))
+            catch (PostgresException blocked) when (attempt < MaxAttempts && IsBlocked(blocked))
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(300 * times), cancellationToken);
+                await Task.Delay(TimeSpan.FromMilliseconds(300 * attempt), cancellationToken);
             }
         }
     }
 
-    private async Task OnceAsync(IReadOnlyList<string> statements, CancellationToken cancellationToken)
+    private async Task OnceAsync(IReadOnlyList<string> statements, Func<NpgsqlConnection, Task> then, CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
@@ -72,6 +123,7 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
             await using var command = new NpgsqlCommand(statement, connection, transaction);
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
+        await then(connection);
         await transaction.CommitAsync(cancellationToken);
     }
 

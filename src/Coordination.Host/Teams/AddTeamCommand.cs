@@ -1,0 +1,204 @@
+using System.CommandLine;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Coordination.Monitor;
+using Coordination.Persistence;
+
+namespace Coordination.Host.Teams;
+
+/// <summary><c>teams add</c>: creates a team or changes its rights.</summary>
+internal sealed class AddTeamCommand
+{
+    private readonly Argument<string> name = TeamArgument.Name();
+    private readonly Option<string[]> agents = TeamArgument.Types("--agents", "Comma-separated agent types whose steps the team executes.");
+    private readonly Option<string[]> voters = TeamArgument.Types("--voters", "Comma-separated agent types that the team votes as.");
+    private readonly Option<string> tenant = new("--tenant")
+    {
+        Description = "The tenant that the team works for.",
+        HelpName = "TENANT",
+        DefaultValueFactory = _ => Contracts.Envelope.DefaultTenant,
+    };
+    private readonly Option<bool> people = new("--for-people")
+    {
+        Description = "The team's programs answer questions and ballots for their signed-in users. Such a team has no agents or voters.",
+    };
+    private readonly Option<bool> anyway = new("--anyway")
+    {
+        Description = "Take agent types away even if they have unfinished steps. The steps wait for the next owner.",
+    };
+    private readonly Option<bool> print = new("--print")
+    {
+        Description = "Change nothing: print the SQL and the broker commands for an administrator to run.",
+    };
+
+    public static Command Build(Terminal terminal)
+    {
+        var add = new AddTeamCommand();
+        var command = new Command("add", "Create a team or change its rights. A team without agents and voters submits and watches runs.")
+        {
+            add.name,
+            add.agents,
+            add.voters,
+            add.tenant,
+            add.people,
+            add.anyway,
+            TeamSecrets.Certificate,
+            TeamSecrets.Passwords,
+            TeamSecrets.PlainPassword,
+            TeamBroker.Management,
+            add.print,
+        }.WithExamples(
+            "coordination teams add payments --agents refund,hold --voters fraud-desk --management http://admin:secret@localhost:15672",
+            "coordination teams add shop --print"
+        );
+        Invocation.Attach(command, terminal, add.RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(Invocation invocation, CancellationToken cancellationToken)
+    {
+        var target = TeamTarget.Of(invocation);
+        if (invocation.Arguments.GetValue(print))
+            return Print(invocation, target, Requested(invocation.Arguments, before: null));
+
+        TeamSecrets.RequireTlsForPlainPassword(invocation, target);
+        await using var office = await Office.OpenAsync(invocation, cancellationToken);
+        var known = await office.Teams.ListAsync(cancellationToken);
+        var before = known.FirstOrDefault(other => other.Name == invocation.Arguments.GetValue(name));
+        var team = Requested(invocation.Arguments, before);
+        var change = new TeamChange(before, team);
+        TeamChecks.RequireValid(team, known);
+        await TeamChecks.RequireCurrentSchemaAsync(invocation, cancellationToken);
+
+        using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
+        var role = await office.Teams.RoleAsync(team.Login, cancellationToken);
+        var secrets = Secrets(invocation, change, role, broker);
+        TeamChecks.RequireOwner(role);
+        if (before is null)
+            TeamChecks.RequireUnclaimed(role);
+        if (secrets.Database is not null)
+            TeamChecks.RequireRoleAdministration(role);
+        if (change.Shrinks)
+            TeamChecks.RequireEndingSessions(role);
+        await broker.CheckAsync(change, cancellationToken);
+        if (!invocation.Arguments.GetValue(anyway))
+            await RequireNoOpenWorkAsync(office, change, cancellationToken);
+
+        // At no point does the broker allow more than the stored team, and after a failure the same command continues.
+        await broker.WithdrawAsync(change, cancellationToken);
+        await TeamChecks.ExplainAsync(
+            office.Teams.RunAsync(TeamRole.Put(team, target.Database, secrets.ForRole(invocation)), cancellationToken)
+        );
+        if (change.Shrinks || (before is null && role.Exists))
+            await office.Teams.EndSessionsAsync(team.Login, everywhere: false, cancellationToken);
+        await office.TellAsync("team.put", team.Name, null, TeamOutput.Describe(team), cancellationToken);
+        if (known.Count == 0)
+            invocation.Output.Note(TeamOutput.RowSecurityNotice);
+        await broker.GrantAsync(change, secrets.Broker, cancellationToken);
+
+        Report(invocation.Output, change, role, broker, secrets);
+        return TeamOutput.ShowLogin(invocation, target, team.Login, secrets, broker);
+    }
+
+    /// <summary>Builds the team from the options. An existing team keeps what they do not name.</summary>
+    private Team Requested(ParseResult arguments, Team? before)
+    {
+        return new Team
+        {
+            Name = arguments.GetValue(name)!,
+            Agents = Keeps(agents) ? before!.Agents : arguments.GetValue(agents)!,
+            Voters = Keeps(voters) ? before!.Voters : arguments.GetValue(voters)!,
+            Tenant = Keeps(tenant) ? before!.Tenant : arguments.GetValue(tenant)!,
+            ForPeople = Keeps(people) ? before!.ForPeople : arguments.GetValue(people),
+        };
+
+        bool Keeps(Option option) => before is not null && arguments.GetResult(option) is not { Implicit: false };
+    }
+
+    /// <summary>Chooses the credentials. A complete login keeps its passwords unless files name others; a shared one always does.</summary>
+    private static TeamSecrets Secrets(Invocation invocation, TeamChange change, RoleState role, TeamBroker broker)
+    {
+        var secrets =
+            TeamSecrets.FromFiles(invocation)
+            ?? (
+                change.Before is null || !role.Exists || broker.IsMissing
+                    ? TeamSecrets.Generate(invocation, change.Before is not null && broker.UsesCertificate)
+                    : TeamSecrets.Unchanged(invocation)
+            );
+        return secrets with
+        {
+            Broker = broker.OtherVirtualHosts.Count > 0 ? null : secrets.Broker,
+            Database = role.IsShared ? null : secrets.Database,
+        };
+    }
+
+    private static async Task RequireNoOpenWorkAsync(Office office, TeamChange change, CancellationToken cancellationToken)
+    {
+        if (
+            change.LostTypes.Count > 0
+            && await office.Teams.OpenWorkAsync(change.After.Login, change.LostTypes, cancellationToken) is > 0 and var open
+        )
+        {
+            throw new CommandFailure(
+                ExitCode.Failed,
+                $"Team '{change.After.Name}' would lose {string.Join(", ", change.LostTypes)}. Unfinished steps: {open}. "
+                    + "They would wait for the next owner. Use --anyway to change the team regardless."
+            );
+        }
+    }
+
+    private static void Report(Output output, TeamChange change, RoleState role, TeamBroker broker, TeamSecrets secrets)
+    {
+        var team = change.After;
+        output.Note($"Team {team.Name}: {TeamOutput.Describe(team)}");
+        foreach (var sharing in TeamOutput.Sharing(role, broker))
+            output.Note($"{sharing}, so its password is unchanged.");
+        if (change.Before is not null && role is { Exists: true, CanLogIn: false })
+            output.Note($"The role cannot log in. To allow it again: ALTER ROLE \"{team.Login}\" LOGIN.");
+        if (secrets is { Database: null, Broker: null })
+        {
+            output.Note(
+                $"The passwords are unchanged and are not shown again. If they are lost, `coordination teams rotate {team.Name} ... > FILE` generates new ones."
+            );
+        }
+    }
+
+    private static int Print(Invocation invocation, TeamTarget target, Team team)
+    {
+        TeamChecks.RequireValid(team, []);
+        var secrets = TeamSecrets.FromFiles(invocation) ?? TeamSecrets.Generate(invocation);
+        var database = TeamRole.Put(team, target.Database, secrets.ForRole(invocation), onlyIfNew: secrets.AreGenerated);
+        using var broker = new PrintedBroker(target.VirtualHost, team.Login);
+        broker.GrantUnseen(team, secrets.Broker!, onlyIfNew: secrets.AreGenerated);
+        var output = invocation.Output;
+        output.Show(
+            new
+            {
+                login = team.Login,
+                passwords = secrets.Printed,
+                database,
+                broker = broker.Commands,
+            },
+            _ =>
+            {
+                if (secrets.AreGenerated)
+                {
+                    output.Line("-- An existing team keeps its passwords. A new team gets these:");
+                    if (secrets.Broker!.Password is { } password)
+                        output.Line($"-- password of {team.Login} at the broker:    {password}");
+                    output.Line($"-- password of {team.Login} at the database:  {secrets.Database}");
+                }
+                output.Line($"-- {TeamOutput.RowSecurityNotice}");
+                output.Line("-- Run in the database, as the owner of the tables or as a superuser:");
+                output.Line("BEGIN;");
+                foreach (var statement in database)
+                    output.Line(statement + ";");
+                output.Line("COMMIT;");
+                output.Line("-- If that succeeded, run on a broker node:");
+                foreach (var line in broker.Commands)
+                    output.Line("-- " + line);
+            }
+        );
+        return ExitCode.Ok;
+    }
+}

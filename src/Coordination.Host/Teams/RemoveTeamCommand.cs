@@ -1,0 +1,94 @@
+using System.CommandLine;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Coordination.Monitor;
+using Coordination.Persistence;
+
+namespace Coordination.Host.Teams;
+
+/// <summary><c>teams remove</c>: closes a team's connections and removes its rights.</summary>
+internal static class RemoveTeamCommand
+{
+    public static Command Build(Terminal terminal)
+    {
+        var name = TeamArgument.Name();
+        var anyway = new Option<bool>("--anyway")
+        {
+            Description = "Remove the team even if its agents have unfinished steps. The steps wait for the next owner.",
+        };
+        var command = new Command("remove", "Close a team's connections and remove its broker user and database role.")
+        {
+            name,
+            anyway,
+            TeamBroker.Management,
+        }.WithExamples("coordination teams remove payments --management http://admin:secret@localhost:15672");
+        Invocation.Attach(
+            command,
+            terminal,
+            (invocation, token) => RunAsync(invocation, invocation.Arguments.GetValue(name)!, invocation.Arguments.GetValue(anyway), token)
+        );
+        return command;
+    }
+
+    private static async Task<int> RunAsync(Invocation invocation, string name, bool anyway, CancellationToken cancellationToken)
+    {
+        var target = TeamTarget.Of(invocation);
+        await using var office = await Office.OpenAsync(invocation, cancellationToken);
+        var team = await TeamChecks.FindAsync(office, name, cancellationToken);
+        using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
+        var role = await office.Teams.RoleAsync(team.Login, cancellationToken);
+        var dropsRole = role is { Exists: true, IsShared: false };
+        TeamChecks.RequireOwner(role);
+        TeamChecks.RequireEndingSessions(role);
+        if (dropsRole)
+            TeamChecks.RequireRoleAdministration(role);
+        await broker.CheckRemovalAsync(team, cancellationToken);
+        if (!anyway && await office.Teams.OpenWorkAsync(team.Login, team.Types, cancellationToken) is > 0 and var unfinished)
+        {
+            throw new CommandFailure(
+                ExitCode.Failed,
+                $"The agents of team '{team.Name}' still have work. Unfinished steps: {unfinished}. "
+                    + "They would wait for the next owner. Use --anyway to remove the team regardless."
+            );
+        }
+
+        // The sessions end first, which releases their locks. The team's row goes last, so that the command can be repeated after a failure.
+        if (dropsRole)
+            await office.Teams.RunAsync(TeamRole.DisableLogin(team.Login), cancellationToken);
+        await office.Teams.EndSessionsAsync(team.Login, everywhere: dropsRole, cancellationToken);
+        var open = await office.Teams.OpenWorkAsync(team.Login, team.Types, cancellationToken);
+        await broker.RemoveAsync(team, cancellationToken);
+        await office.Teams.RunAsync(TeamRole.Remove(team, target.Database, role), cancellationToken);
+        await office.TellAsync("team.remove", team.Name, null, $"{open} steps open", cancellationToken);
+
+        Report(invocation.Output, team, open, await office.Teams.RoleAsync(team.Login, cancellationToken), broker);
+        return ExitCode.Ok;
+    }
+
+    private static void Report(Output output, Team team, long open, RoleState role, TeamBroker broker)
+    {
+        foreach (var sharing in TeamOutput.Sharing(role, broker))
+            output.Note($"{sharing}, so it remains. It lost only this installation's rights.");
+        if (role is { Exists: true, IsShared: false })
+        {
+            output.Note(
+                $"The role {team.Login} can no longer log in, but remains because it owns objects or has other privileges. "
+                    + $"To delete these and the role, run DROP OWNED BY \"{team.Login}\" in each database concerned, then DROP ROLE \"{team.Login}\"."
+            );
+        }
+        output.Show(
+            new
+            {
+                removed = team.Name,
+                open,
+                broker = broker.Commands,
+            },
+            _ =>
+            {
+                output.Line($"Removed{(broker.Commands.Count > 0 ? " from the database" : "")}: {team.Name}. Unfinished steps: {open}.");
+                if (broker.Commands.Count > 0)
+                    output.Line(string.Join('\n', [TeamOutput.RunOnBroker, .. broker.Commands]));
+            }
+        );
+    }
+}

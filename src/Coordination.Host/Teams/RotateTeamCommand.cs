@@ -1,0 +1,62 @@
+using System.CommandLine;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Coordination.Monitor;
+
+namespace Coordination.Host.Teams;
+
+/// <summary><c>teams rotate</c>: replaces a team's passwords.</summary>
+internal static class RotateTeamCommand
+{
+    public static Command Build(Terminal terminal)
+    {
+        var name = TeamArgument.Name();
+        var command = new Command("rotate", "Replace a team's passwords. Open connections stay open; new ones need the new passwords.")
+        {
+            name,
+            TeamSecrets.Certificate,
+            TeamSecrets.Passwords,
+            TeamSecrets.PlainPassword,
+            TeamBroker.Management,
+        }.WithExamples("coordination teams rotate payments --management http://admin:secret@localhost:15672");
+        Invocation.Attach(command, terminal, (invocation, token) => RunAsync(invocation, invocation.Arguments.GetValue(name)!, token));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(Invocation invocation, string name, CancellationToken cancellationToken)
+    {
+        var target = TeamTarget.Of(invocation);
+        TeamSecrets.RequireTlsForPlainPassword(invocation, target);
+        await using var office = await Office.OpenAsync(invocation, cancellationToken);
+        var team = await TeamChecks.FindAsync(office, name, cancellationToken);
+        var unchanged = new TeamChange(team, team);
+        using var broker = await TeamBroker.OpenAsync(invocation, target, team.Login, cancellationToken);
+        var role = await office.Teams.RoleAsync(team.Login, cancellationToken);
+        await broker.CheckAsync(unchanged, cancellationToken);
+        if (TeamOutput.Sharing(role, broker).ToList() is { Count: > 0 } sharing)
+        {
+            throw TeamChecks.Refusal(
+                $"{string.Join(". ", sharing)}. New passwords would lock the other installation out. "
+                    + "In one of the installations, remove the team and add it under another name."
+            );
+        }
+        if (!role.Exists)
+            throw TeamChecks.Refusal($"The role {team.Login} does not exist. `coordination teams add {team.Name}` creates it again.");
+        TeamChecks.RequireRoleAdministration(role);
+        var secrets = TeamSecrets.FromFiles(invocation) ?? TeamSecrets.Generate(invocation);
+        if (broker.UsesCertificate)
+            secrets = secrets with { Broker = new BrokerCredential(Password: null) };
+
+        await broker.WithdrawAsync(unchanged, cancellationToken);
+        // If either server refuses its new password, both keep their old ones.
+        await TeamChecks.ExplainAsync(
+            office.Teams.RunAsync(
+                TeamRole.SetPassword(team.Login, secrets.ForRole(invocation)!),
+                () => broker.GrantAsync(unchanged, secrets.Broker, cancellationToken),
+                cancellationToken
+            )
+        );
+        await office.TellAsync("team.rotate", team.Name, null, "new passwords", cancellationToken);
+        return TeamOutput.ShowLogin(invocation, target, team.Login, secrets, broker);
+    }
+}
