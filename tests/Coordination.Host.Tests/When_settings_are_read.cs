@@ -20,6 +20,7 @@ public sealed class When_settings_are_read : IDisposable
     [InlineData("host --broker http://x --database Host=x", "amqp://user:password@host:5672/vhost", "Coordination:Broker")]
     [InlineData("host --broker amqp://x --database Nothing=x", "Coordination:Database cannot be read", "Host=...")]
     [InlineData("migrate --database postgres://ann:p@127.0.0.1:1#ss@db/x", "Coordination:Database cannot be read", "%23")]
+    [InlineData("migrate --database postgres://db/x?sslcrl=a.crl", "Coordination:Database cannot be read", "\"sslcrl\" is not supported")]
     [InlineData("teams remove x --management http://ann:p@127.0.0.1:1#ss@mq", "--management needs a URL", "%23")]
     [InlineData("host --broker amqp://x --database Database=x", "Coordination:Database names no Host", "Host=...")]
     [InlineData("host --broker amqp://x --database Host=x --urls 8080", "Coordination:Urls (--urls) holds \"8080\"", "http://")]
@@ -183,6 +184,13 @@ public sealed class When_settings_are_read : IDisposable
 
         new Uri(settings.Urls).Host.ShouldBe("127.0.0.1");
     }
+
+    [Theory]
+    [InlineData("Host=x", Npgsql.GssEncryptionMode.Disable)]
+    [InlineData("Host=x;GSS Encryption Mode=Prefer", Npgsql.GssEncryptionMode.Prefer)]
+    public void The_host_s_own_connections_use_GSS_encryption_only_if_it_is_set(string database, Npgsql.GssEncryptionMode expected) =>
+        Read(new() { ["Coordination__Database"] = database, ["Coordination__Broker"] = "amqp://x" })
+            .Database!.GssEncryptionMode.ShouldBe(expected);
 
     [Fact]
     public void Who_may_send_what_reaches_the_guard()

@@ -61,7 +61,8 @@ public static class Servers
     {
         try
         {
-            await using var connection = new NpgsqlConnection(connectionString);
+            // As in the library, GSS encryption is off unless the connection string, which comes last, sets it.
+            await using var connection = new NpgsqlConnection($"GSS Encryption Mode=Disable;{connectionString}");
             await connection.OpenAsync(cancellationToken);
         }
         // Class 28 is authorization; 3D000 is a database that does not exist.

@@ -162,6 +162,11 @@ internal static class SettingsReader
         {
             connection = new NpgsqlConnectionStringBuilder(PostgresAddress.ToConnectionString(text));
         }
+        catch (ArgumentException exception) when (PostgresAddress.IsUrl(text))
+        {
+            problems.Add($"{SettingNames.Database} cannot be read. {exception.Message}");
+            return null;
+        }
         catch (ArgumentException exception)
         {
             // Npgsql's message names the keyword or the position; a value it cannot convert might be a secret in the wrong place.
@@ -181,6 +186,7 @@ internal static class SettingsReader
         }
         // "Application Name" lets a database administrator see whose connection it is.
         connection.ApplicationName ??= "coordination";
+        GssEncryption.DisableByDefault(connection);
         return connection;
     }
 

@@ -2,51 +2,87 @@ using Npgsql;
 
 namespace Coordination.Persistence;
 
-/// <summary>Lets the database be named the way most tools do.</summary>
+/// <summary>Converts PostgreSQL connection URLs to Npgsql connection strings.</summary>
 public static class PostgresAddress
 {
+    private const string Malformed =
+        "The URL is malformed or has an unsupported parameter. In a user name, password or parameter, write @ / ? # as %40 %2F %3F %23.";
+
     /// <summary>
-    /// Turns <c>postgres://user:password@host:5432/name?sslmode=require</c> into a connection string, and leaves a connection string as it is. What stands behind the
-    /// question mark are settings of the connection string.
+    /// Converts <c>postgres://user:password@host:5432/name?sslmode=require</c> to a connection string, and returns a connection string unchanged. The query may
+    /// use libpq's common parameters and Npgsql's keywords.
     /// </summary>
-    /// <exception cref="ArgumentException">The address is malformed, a setting is not known, or its value cannot be read.</exception>
+    /// <exception cref="ArgumentException">
+    /// The URL is malformed, a parameter is not supported, or its value is invalid. The message names the parameter and repeats no value.
+    /// </exception>
     public static string ToConnectionString(string text)
     {
-        if (text?.TrimStart().Split("://")[0].ToLowerInvariant() is not ("postgres" or "postgresql"))
+        if (!IsUrl(text))
         {
-            return text!;
+            return text;
         }
 
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || EndsInPassword(uri))
+        if (Parse(text) is not var (uri, host) || EndsInPassword(uri))
         {
-            throw new ArgumentException("The address is malformed. In a password, write @ / ? # as %40 %2F %3F %23.", nameof(text));
+            throw Refuse(Malformed);
         }
 
         var user = uri.UserInfo.Split(':', 2);
-        var parts = new NpgsqlConnectionStringBuilder { Host = uri.Host, Port = uri.Port > 0 ? uri.Port : 5432 };
+        var settings = new NpgsqlConnectionStringBuilder { Host = host, Port = uri.Port > 0 ? uri.Port : 5432 };
         Set("Username", user[0]);
         Set("Password", user.ElementAtOrDefault(1));
         Set("Database", uri.AbsolutePath.TrimStart('/'));
-        foreach (var setting in uri.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
+        if (PostgresUrlQuery.Apply(uri.Query, settings) is { } refusal)
         {
-            var (name, value) = setting.Split('=', 2) is [var left, var right] ? (left, right) : (setting, "");
-            Set(name.Equals("sslmode", StringComparison.OrdinalIgnoreCase) ? "SSL Mode" : Uri.UnescapeDataString(name), value);
+            // With an @ in the query, the refused name may be a piece of an unescaped password.
+            throw Refuse(uri.Query.Contains('@', StringComparison.Ordinal) ? Malformed : refusal);
         }
 
-        return parts.ConnectionString;
+        return settings.ConnectionString;
 
-        void Set(string name, string? value)
+        void Set(string keyword, string? value)
         {
             if (!string.IsNullOrEmpty(value))
             {
-                parts[name] = Uri.UnescapeDataString(value);
+                settings[keyword] = Uri.UnescapeDataString(value);
             }
         }
     }
 
+    internal static bool IsUrl(string? text) => text?.TrimStart().Split("://")[0].ToLowerInvariant() is "postgres" or "postgresql";
+
+#pragma warning disable MA0015 // The host shows this message to operators, to whom the name of a C# parameter means nothing.
+    private static ArgumentException Refuse(string reason) => new(reason);
+#pragma warning restore MA0015
+
+    /// <summary>Parses the URL, including the hosts that libpq accepts and <see cref="Uri"/> does not: none, a list, or a percent-encoded socket directory.</summary>
+    private static (Uri Uri, string Host)? Parse(string text)
+    {
+        if (Uri.TryCreate(text, UriKind.Absolute, out var uri))
+        {
+            return (uri, uri.Host);
+        }
+
+        if (text.Split("://", 2) is not [_, var rest])
+        {
+            return null;
+        }
+
+        var end = rest.IndexOfAny(['/', '?', '#']) is >= 0 and var found ? found : rest.Length;
+        var start = rest.AsSpan(0, end).LastIndexOf('@') + 1;
+        var hosts = rest[start..end];
+        var valid =
+            hosts.Length == 0
+            || hosts.StartsWith("%2F", StringComparison.OrdinalIgnoreCase)
+            || hosts.Split(',').All(one => one.Length > 0 && Uri.TryCreate($"postgres://{one}", UriKind.Absolute, out _));
+        return valid && Uri.TryCreate($"postgres://{rest[..start]}placeholder{rest[end..]}", UriKind.Absolute, out uri)
+            ? (uri, Uri.UnescapeDataString(hosts))
+            : null;
+    }
+
     /// <summary>
-    /// A password with <c>/</c>, <c>?</c> or <c>#</c> ends the server's part early. A piece of it would be taken for the host, looked up and logged; the real host
-    /// follows a later <c>@</c>. A database's name and a setting's value may have one, too.
+    /// Detects an unescaped <c>/</c>, <c>?</c> or <c>#</c> in a password, which ends the authority early: a piece of the password would be resolved and logged as
+    /// the host. The real host then follows a later <c>@</c>. A database name or a parameter's value may also contain an <c>@</c>.
     /// </summary>
     private static bool EndsInPassword(Uri uri) =>
         uri.Fragment.Contains('@', StringComparison.Ordinal)

@@ -49,6 +49,7 @@ public sealed class PostgresStoreOptions
             builder.UsePasswordProvider(_ => SecretFile.Read(file), (_, _) => ValueTask.FromResult(SecretFile.Read(file)));
         }
 
+        GssEncryption.DisableByDefault(builder.ConnectionStringBuilder);
         ConfigureDataSource?.Invoke(builder);
         if (!forApplication)
         {
