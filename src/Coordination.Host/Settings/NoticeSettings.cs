@@ -2,19 +2,19 @@ using Coordination.Monitor;
 
 namespace Coordination.Host.Settings;
 
-/// <summary>Who is told of what needs a person while nobody looks at the monitor, and when.</summary>
+/// <summary>The host's settings for webhook notifications.</summary>
 internal sealed class NoticeSettings
 {
     private static readonly NoticeOptions Usual = new();
 
-    /// <summary>The first hears of everything, the next when it still needs a person later.</summary>
+    /// <summary>The receivers in escalation order.</summary>
     public List<ReceiverSettings> Line { get; } = [];
 
     public TimeSpan After { get; set; } = Usual.After;
     public TimeSpan NextAfter { get; set; } = Usual.NextAfter;
     public TimeSpan RemindAfter { get; set; } = Usual.RemindAfter;
 
-    /// <summary>Where people reach the monitor: messages link there.</summary>
+    /// <summary>The monitor's public address, which notifications link to.</summary>
     public string? PageAddress { get; set; }
 
     /// <summary>Sets the monitor's own options.</summary>
@@ -50,16 +50,16 @@ internal sealed class NoticeSettings
     }
 }
 
-/// <summary>One in line.</summary>
+/// <summary>One receiver of notifications.</summary>
 internal sealed class ReceiverSettings
 {
     public string Name { get; set; } = "";
     public string Url { get; set; } = "";
 
-    /// <summary>A file that holds what messages are signed with.</summary>
+    /// <summary>A file with the signing secret, or with two during a rotation.</summary>
     public string? SecretFile { get; set; }
 
-    /// <summary>Null: there is none to be read.</summary>
+    /// <summary>Returns null if the file is missing or unreadable.</summary>
     public string? ReadSecret()
     {
         try

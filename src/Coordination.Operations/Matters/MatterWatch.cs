@@ -1,11 +1,10 @@
-using System.Text.Json;
 using Coordination.Persistence;
 
 namespace Coordination.Monitor;
 
 /// <summary>
-/// Tells people who are not looking. One process of all with a monitor looks and posts at a time; what is to be said is written before it is posted, so that another one
-/// goes on where it was. A receiver may get a message twice when a process dies right after posting it: the id is the same.
+/// Sends notifications about items that need attention. One monitor process at a time holds the lease. It stores each notification before posting it, so another
+/// process can take over. If a process dies right after posting, the receiver gets the notification again with the same id.
 /// </summary>
 internal sealed partial class MatterWatch(
     OverviewReads overview,
@@ -21,9 +20,8 @@ internal sealed partial class MatterWatch(
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Kept = TimeSpan.FromDays(30);
 
-    /// <summary>To one receiver in one round: ten seconds each at worst.</summary>
-    private const int MostToOne = 5;
-    private const int MostText = 500;
+    /// <summary>Notifications per receiver and round. Each can take 15 seconds, and the round must end within the lease.</summary>
+    private const int MostToOne = 4;
     private readonly string me = $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -44,7 +42,7 @@ internal sealed partial class MatterWatch(
             }
             catch (Exception error)
             {
-                // The database is away or busy: what needs a person still does when it is back.
+                // The database is unavailable or busy. The next round finds the same items.
                 LogFailed(error);
             }
             await Task.Delay(options.Notices.LookEvery, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -61,7 +59,7 @@ internal sealed partial class MatterWatch(
         }
         catch (Exception error)
         {
-            // Its turn ends by itself.
+            // The lease expires by itself.
             LogFailed(error);
         }
     }
@@ -75,7 +73,9 @@ internal sealed partial class MatterWatch(
             return;
         await using var work = units.Create(alone: true);
         foreach (var item in plan.New)
-            work.Execute(store.Begin(Guid.CreateVersion7(), MatterRules.TopicOf(item), item.Kind, Bounded(item.Title), item.Href));
+            work.Execute(
+                store.Begin(Guid.CreateVersion7(), MatterRules.TopicOf(item), item.Kind, NoticeBody.Truncate(item.Title), item.Href)
+            );
         if (plan.GoOn.Count > 0)
             work.Execute(store.GoesOn([.. plan.GoOn]));
         if (plan.Over.Count > 0)
@@ -84,14 +84,16 @@ internal sealed partial class MatterWatch(
                 work.Execute(statement);
         }
         foreach (var saying in plan.Say)
-            work.Execute(store.Write(Guid.CreateVersion7(), saying.Matter.Id, saying.Receiver, saying.Number, BodyOf(saying, now)));
+            work.Execute(
+                store.Write(Guid.CreateVersion7(), saying.Matter.Id, saying.Receiver, saying.Number, NoticeBody.Of(saying, options, now))
+            );
         await work.CommitAsync(cancellationToken);
     }
 
     private async Task PostAsync(CancellationToken cancellationToken)
     {
         var due = await store.DueAsync(cancellationToken);
-        // Side by side: one who does not answer holds up nobody else.
+        // In parallel, so that a slow receiver does not delay the others.
         await Task.WhenAll(
             due.GroupBy(notice => notice.Receiver).Select(group => PostAsync(group.Key, [.. group.Take(MostToOne)], cancellationToken))
         );
@@ -109,68 +111,21 @@ internal sealed partial class MatterWatch(
             }
             if (!await store.TryAsync(notice, MatterRules.PauseAfter(notice.Tries, options.Notices), cancellationToken))
                 continue;
-            if (await sender.SendAsync(receiver, notice.Id, notice.Body, cancellationToken) is not { } why)
+            if (await sender.SendAsync(receiver, notice.Id, notice.Body, cancellationToken) is not { } failure)
             {
                 await store.DeliveredAsync(notice.Id, CancellationToken.None);
                 continue;
             }
-            await store.FailedAsync(notice.Id, why, CancellationToken.None);
-            LogUndelivered(name, notice.Tries + 1, why);
-            // It is away: the others wait for the next round.
+            await store.FailedAsync(notice, failure, CancellationToken.None);
+            LogUndelivered(name, notice.Tries + 1, failure.Reason);
+            // This receiver's other notifications wait for a later round.
             return;
         }
     }
 
-    private string BodyOf(Saying saying, DateTimeOffset now)
-    {
-        var item = saying.Item;
-        return JsonSerializer.Serialize(
-            new NoticeBody(
-                saying.Number == 0 ? "attention.needed" : "attention.reminder",
-                now,
-                new NoticeData(
-                    saying.Matter.Id,
-                    item.Kind,
-                    item.Severity,
-                    Bounded(item.Title),
-                    item.Detail is { } detail ? Bounded(detail) : null,
-                    item.Count,
-                    item.Since,
-                    item.Until,
-                    options.Notices.PageAddress is { } page ? page.AbsoluteUri.TrimEnd('/') + item.Href : item.Href,
-                    saying.Receiver,
-                    saying.Number,
-                    options.EnvironmentName
-                )
-            ),
-            MonitorJson.Options
-        );
-    }
-
-    private static string Bounded(string text) => text.Length > MostText ? text[..MostText] + "…" : text;
-
     [LoggerMessage(7207, LogLevel.Warning, "Checking for alerts or sending notifications failed; retrying")]
     private partial void LogFailed(Exception error);
 
-    [LoggerMessage(7208, LogLevel.Warning, "Notifying {Receiver} failed on attempt {Tries}: {Why}. Delivery is retried for a day")]
+    [LoggerMessage(7208, LogLevel.Warning, "The notification to {Receiver} failed on attempt {Tries}: {Why}")]
     private partial void LogUndelivered(string receiver, int tries, string why);
-
-    /// <summary>What a receiver gets.</summary>
-    private sealed record NoticeBody(string Type, DateTimeOffset Timestamp, NoticeData Data);
-
-    /// <summary>What needs a person. Matter: the same for all messages about it.</summary>
-    private sealed record NoticeData(
-        Guid Matter,
-        string Kind,
-        string Severity,
-        string Title,
-        string? Detail,
-        int Count,
-        DateTimeOffset Since,
-        DateTimeOffset? Until,
-        string Link,
-        string To,
-        int Reminder,
-        string? Environment
-    );
 }

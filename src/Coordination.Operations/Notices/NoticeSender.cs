@@ -1,22 +1,32 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 
 namespace Coordination.Monitor;
 
-/// <summary>Signs a message as Standard Webhooks say: an HMAC with SHA-256 over its id, the time and the body. Pure.</summary>
+/// <summary>Computes a Standard Webhooks signature: an HMAC-SHA256 over the id, the timestamp and the body. Pure.</summary>
 internal static class NoticeSignature
 {
     public static string Of(byte[] key, string id, long unixSeconds, string body) =>
         "v1," + Convert.ToBase64String(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"{id}.{unixSeconds}.{body}")));
 }
 
-/// <summary>Posts messages to receivers. It goes where the operator has said and nowhere else: a redirect is an answer like any other that is no success.</summary>
+/// <summary>A failed delivery attempt.</summary>
+/// <param name="Reason">The text for the log and the monitor's page.</param>
+/// <param name="IsPermanent">The receiver no longer exists, so the notification is not retried.</param>
+/// <param name="RetryAfter">The delay that the receiver asked for.</param>
+internal sealed record NoticeFailure(string Reason, bool IsPermanent = false, TimeSpan? RetryAfter = null);
+
+/// <summary>Posts notifications to the configured URLs only: a redirect counts as a failure.</summary>
 internal sealed class NoticeSender(TimeProvider time) : IDisposable
 {
-    private const int MostError = 200;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private const int MaxReasonLength = 200;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+
+    // Notifications are retried for a day.
+    private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromDays(1);
 
     private readonly HttpClient http = new(
         new SocketsHttpHandler
@@ -27,13 +37,10 @@ internal sealed class NoticeSender(TimeProvider time) : IDisposable
             PooledConnectionLifetime = TimeSpan.FromMinutes(2),
             MaxConnectionsPerServer = 2,
         }
-    )
-    {
-        Timeout = Patience,
-    };
+    );
 
-    /// <summary>Null when the receiver has taken it; else why it has not.</summary>
-    public async Task<string?> SendAsync(NoticeReceiver receiver, Guid id, string body, CancellationToken cancellationToken)
+    /// <summary>Posts one notification. Returns null if the receiver accepted it.</summary>
+    public async Task<NoticeFailure?> SendAsync(NoticeReceiver receiver, Guid id, string body, CancellationToken cancellationToken)
     {
         var at = time.GetUtcNow().ToUnixTimeSeconds();
         using var message = new HttpRequestMessage(HttpMethod.Post, receiver.Url)
@@ -42,25 +49,37 @@ internal sealed class NoticeSender(TimeProvider time) : IDisposable
         };
         message.Headers.Add("webhook-id", $"{id}");
         message.Headers.Add("webhook-timestamp", at.ToString(CultureInfo.InvariantCulture));
-        message.Headers.Add("webhook-signature", NoticeSignature.Of(receiver.Key!, $"{id}", at, body));
+        message.Headers.Add("webhook-signature", string.Join(' ', receiver.Keys.Select(key => NoticeSignature.Of(key, $"{id}", at, body))));
         message.Headers.UserAgent.Add(new ProductInfoHeaderValue("coordination", "1"));
+        using var timeout = new CancellationTokenSource(RequestTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            // The status says it all: what else there is to read is not read.
-            using var answer = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-            return answer.IsSuccessStatusCode ? null
-                : (int)answer.StatusCode is >= 300 and < 400 ? $"it answered {(int)answer.StatusCode}, and redirects are not followed"
-                : $"it answered {(int)answer.StatusCode}";
+            // Only the status and the headers matter, so the response body is not read.
+            using var response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, either.Token);
+            return response.IsSuccessStatusCode ? null : FailureOf(response);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"no answer within {Patience.TotalSeconds} s";
+            return new(timeout.IsCancellationRequested ? $"no response within {RequestTimeout.TotalSeconds} s" : "connecting timed out");
         }
         catch (HttpRequestException failed)
         {
-            return failed.Message.Length > MostError ? failed.Message[..MostError] : failed.Message;
+            return new(failed.Message.Length > MaxReasonLength ? failed.Message[..MaxReasonLength] : failed.Message);
         }
     }
 
     public void Dispose() => http.Dispose();
+
+    private NoticeFailure FailureOf(HttpResponseMessage response)
+    {
+        if (response.StatusCode == HttpStatusCode.Gone)
+            return new("HTTP 410, the webhook no longer exists", IsPermanent: true);
+        var status = (int)response.StatusCode;
+        var delay = response.Headers.RetryAfter?.Delta ?? response.Headers.RetryAfter?.Date - time.GetUtcNow();
+        return new(
+            status is >= 300 and < 400 ? $"HTTP {status}, redirects are not followed" : $"HTTP {status}",
+            RetryAfter: delay > MaxRetryAfter ? MaxRetryAfter : delay
+        );
+    }
 }

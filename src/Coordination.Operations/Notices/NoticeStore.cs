@@ -3,21 +3,21 @@ using Coordination.Persistence;
 
 namespace Coordination.Monitor;
 
-/// <summary>The tables of what needs a person and of who was told: statements and reads, no decision.</summary>
+/// <summary>Reads and writes the tables of alerts and notifications. It makes no decisions.</summary>
 internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
 {
     private const int MostMatters = 500;
     private const int MostShown = 200;
     private const int MostAtOnce = 50;
 
-    /// <summary>Tries after which a receiver counts as one that does not hear: the first may have met a restart.</summary>
+    /// <summary>Attempts after which a receiver counts as unreachable. The first ones may have hit a restart.</summary>
     private const int TriesOfDeaf = 3;
     private static readonly long Day = (long)TimeSpan.FromDays(1).TotalMilliseconds;
     private readonly SqlDialect sql = units.Dialect;
     private readonly string matters = units.Dialect.Table("monitor_matter");
     private readonly string notices = units.Dialect.Table("monitor_notice");
 
-    /// <summary>Takes or keeps the turn of this process to look and to post, by the database's clock; false: another one has it.</summary>
+    /// <summary>Acquires or renews the lease for sending, by the database's clock. Returns false if another process holds it.</summary>
     public async Task<bool> TakeTurnAsync(string owner, TimeSpan lease, CancellationToken cancellationToken) =>
         await units.ExecuteAsync(
             new Statement(
@@ -32,7 +32,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         ) > 0;
 
-    /// <summary>Another process need not wait for the lease to end.</summary>
+    /// <summary>Releases the lease, so that another process need not wait for it to expire.</summary>
     public Task<int> LeaveTurnAsync(string owner, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -42,7 +42,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>Matters that are not over, what was last said of each to whom, and the database's time.</summary>
+    /// <summary>Loads the open alerts, the last notification about each to each receiver, and the database's time.</summary>
     public async Task<(IReadOnlyList<Matter> Matters, IReadOnlyList<LastNotice> Told, DateTimeOffset Now)> OpenAsync(
         CancellationToken cancellationToken
     )
@@ -77,7 +77,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
         return (open, told, now[0]);
     }
 
-    /// <summary>Keeps a matter that has come up. Where another process has just done so, its own stays.</summary>
+    /// <summary>Stores a new alert, unless another process has just stored it.</summary>
     public Statement Begin(Guid id, string topic, string kind, string title, string href) =>
         new(
             $"""
@@ -97,7 +97,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             new StatementParameter("ids", ids, ColumnKind.Uuid)
         );
 
-    /// <summary>Ends matters; what was to be said of them and has reached nobody is not said any more.</summary>
+    /// <summary>Closes alerts and cancels their undelivered notifications.</summary>
     public IEnumerable<Statement> End(Guid[] ids)
     {
         yield return new Statement(
@@ -110,7 +110,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
         );
     }
 
-    /// <summary>Writes a message to a receiver, once for each number.</summary>
+    /// <summary>Stores a notification, once per alert, receiver and number.</summary>
     public Statement Write(Guid id, Guid matter, string receiver, int number, string body) =>
         new(
             $"""
@@ -143,7 +143,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>Counts a try before it is made, and puts the next one off; false: another process has made it.</summary>
+    /// <summary>Counts an attempt before it is made and schedules the next. Returns false if another process has made it.</summary>
     public async Task<bool> TryAsync(DueNotice notice, TimeSpan next, CancellationToken cancellationToken) =>
         await units.ExecuteAsync(
             new Statement(
@@ -168,7 +168,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>For a message to somebody who is not in line any more.</summary>
+    /// <summary>Cancels a notification whose receiver is no longer configured.</summary>
     public Task<int> DropAsync(Guid id, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -178,25 +178,42 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>Keeps why a try failed. What was written more than a day ago is not tried again.</summary>
-    public Task<int> FailedAsync(Guid id, string error, CancellationToken cancellationToken) =>
-        units.ExecuteAsync(
+    /// <summary>
+    /// Records a failed attempt, and gives the notification up if the failure is permanent or the notification is older than a day. A requested delay postpones
+    /// all notifications that wait for the receiver.
+    /// </summary>
+    public async Task FailedAsync(DueNotice notice, NoticeFailure failure, CancellationToken cancellationToken)
+    {
+        if (failure.RetryAfter is { } delay && delay > TimeSpan.Zero)
+        {
+            var earliest = sql.NowPlus("@delay");
+            await units.ExecuteAsync(
+                new Statement(
+                    $"UPDATE {notices} SET due_at = {earliest} WHERE receiver = @receiver AND status = 'waiting' AND due_at < {earliest}",
+                    ("receiver", notice.Receiver, ColumnKind.Text),
+                    ("delay", (long)delay.TotalMilliseconds, ColumnKind.Int64)
+                ),
+                cancellationToken
+            );
+        }
+        var givenUp = $"@permanent = 1 OR created_at < {sql.NowPlus("@day")}";
+        await units.ExecuteAsync(
             new Statement(
                 $"""
-                UPDATE {notices} SET error = @error, status = CASE WHEN created_at < {sql.NowPlus(
-                    "@day"
-                )} THEN 'undelivered' ELSE status END,
-                    settled_at = CASE WHEN created_at < {sql.NowPlus("@day")} THEN {sql.Now} END
+                UPDATE {notices} SET error = @error, status = CASE WHEN {givenUp} THEN 'undelivered' ELSE status END,
+                    settled_at = CASE WHEN {givenUp} THEN {sql.Now} END
                 WHERE id = @id AND status = 'waiting'
                 """,
-                ("id", id, ColumnKind.Uuid),
-                ("error", error, ColumnKind.Text),
+                ("id", notice.Id, ColumnKind.Uuid),
+                ("error", failure.Reason, ColumnKind.Text),
+                ("permanent", failure.IsPermanent ? 1 : 0, ColumnKind.Int32),
                 ("day", -Day, ColumnKind.Int64)
             ),
             cancellationToken
         );
+    }
 
-    /// <summary>The latest messages, with what they are about.</summary>
+    /// <summary>Lists the latest notifications with their alerts.</summary>
     public Task<IReadOnlyList<NoticeView>> ListAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
             new Statement(
@@ -209,7 +226,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
             cancellationToken
         );
 
-    /// <summary>Receivers that were tried several times in vain, or given up within a day.</summary>
+    /// <summary>Lists receivers with several failed attempts, or with a notification that was given up in the last day.</summary>
     public Task<IReadOnlyList<DeafReceiver>> DeafAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
             new Statement(

@@ -1,29 +1,29 @@
 namespace Coordination.Monitor;
 
-/// <summary>Who hears of what needs a person while nobody looks at the page: by signed messages to addresses that the operator has set.</summary>
+/// <summary>Configures signed webhook notifications about items that need attention.</summary>
 public sealed class NoticeOptions
 {
     private const int MostInLine = 10;
 
-    /// <summary>The first hears of everything; the next when it still needs a person <see cref="NextAfter"/> later. Empty: nobody is told. 10 at most.</summary>
+    /// <summary>The receivers in escalation order, at most 10. Each is notified <see cref="NextAfter"/> later than the one before. Empty turns notifications off.</summary>
     public IList<NoticeReceiver> Line { get; } = [];
 
-    /// <summary>How long something has to need a person before anybody is told. Up to 1 day.</summary>
+    /// <summary>How long an item must need attention before the first receiver is notified. Up to 1 day.</summary>
     public TimeSpan After { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How much later the next in line is told. 1 minute to 7 days.</summary>
+    /// <summary>The delay before each further receiver is notified. 1 minute to 7 days.</summary>
     public TimeSpan NextAfter { get; set; } = TimeSpan.FromMinutes(15);
 
-    /// <summary>How much later whoever was told is reminded; each reminder waits twice as long as the one before, up to a day. 1 minute to 7 days.</summary>
+    /// <summary>The delay before the first reminder. It doubles with each reminder, up to a day. 1 minute to 7 days.</summary>
     public TimeSpan RemindAfter { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>Where people reach the page, for example <c>https://HOST/coordination</c>: messages link there.</summary>
+    /// <summary>The monitor's public address, which notifications link to, for example <c>https://HOST/coordination</c>.</summary>
     public Uri? PageAddress { get; set; }
 
-    /// <summary>How often it is looked whether somebody has to be told.</summary>
+    /// <summary>The polling interval for due notifications.</summary>
     internal TimeSpan LookEvery { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a message that did not arrive waits for its second try; then twice as long each time, up to an hour.</summary>
+    /// <summary>The delay before the first retry. It doubles with each retry, up to an hour.</summary>
     internal TimeSpan TryAgainAfter { get; set; } = TimeSpan.FromSeconds(30);
 
     internal IEnumerable<string> Faults()
@@ -46,32 +46,40 @@ public sealed class NoticeOptions
     }
 }
 
-/// <summary>One in line: an address that takes messages in the style of Standard Webhooks, for example of a chat or of an alerting service.</summary>
+/// <summary>An endpoint that accepts Standard Webhooks, or a Slack incoming webhook.</summary>
 public sealed class NoticeReceiver
 {
     private const string Prefix = "whsec_";
 
-    /// <summary>For people: who hears of it there.</summary>
+    /// <summary>The name that the monitor's page and the log show.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>Where messages are posted: <c>https</c>, or <c>http</c> on this machine. No other address is ever called.</summary>
+    /// <summary>Where notifications are posted: <c>https</c>, or <c>http</c> on this machine. No other address is ever called.</summary>
     public Uri? Url { get; set; }
 
-    /// <summary>What messages are signed with: <c>whsec_</c> and 24 to 64 bytes in Base64. The receiver has the same.</summary>
+    /// <summary>
+    /// The signing secret, which the receiver also has: <c>whsec_</c> and 24 to 64 bytes in Base64. To rotate it, give the old and the new secret, separated by
+    /// white space. Each request then has a signature for each.
+    /// </summary>
     public string Secret { get; set; } = "";
 
-    /// <summary>The bytes of the secret; null: it is none.</summary>
-    internal byte[]? Key
+    /// <summary>The signing keys; empty if any secret is invalid.</summary>
+    internal IReadOnlyList<byte[]> Keys
     {
         get
         {
-            var bytes = new byte[64];
-            return
-                Secret.StartsWith(Prefix, StringComparison.Ordinal)
-                && Convert.TryFromBase64String(Secret[Prefix.Length..], bytes, out var length)
-                && length >= 24
-                ? bytes[..length]
-                : null;
+            // White space cannot be the separator: Base64 may be wrapped over several lines.
+            if (Secret.Split(Prefix) is not ["", .. var secrets])
+                return [];
+            var keys = new List<byte[]>();
+            foreach (var secret in secrets)
+            {
+                var bytes = new byte[64];
+                if (!Convert.TryFromBase64String(secret, bytes, out var length) || length < 24)
+                    return [];
+                keys.Add(bytes[..length]);
+            }
+            return keys;
         }
     }
 
@@ -84,7 +92,7 @@ public sealed class NoticeReceiver
         else if (Url.Scheme == "http" && !Url.IsLoopback)
             yield return $"NoticeReceiver.Url of \"{Name}\": it must use https, unless it is on this machine.";
         // Never the secret itself: this text is written to logs.
-        if (Key is null)
+        if (Keys.Count == 0)
             yield return $"NoticeReceiver.Secret of \"{Name}\": expected {Prefix} and 24 to 64 bytes in Base64, such as the output of \"echo {Prefix}$(openssl rand -base64 32)\".";
     }
 }

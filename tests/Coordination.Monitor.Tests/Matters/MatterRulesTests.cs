@@ -152,7 +152,12 @@ public sealed class NoticeSettingsTests
     [Fact]
     public void The_signature_is_the_one_that_libraries_expect() =>
         NoticeSignature
-            .Of(new NoticeReceiver { Secret = Secret }.Key!, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, """{"test": 2432232314}""")
+            .Of(
+                new NoticeReceiver { Secret = Secret }.Keys.Single(),
+                "msg_p5jXN8AQM9LWM0D4loKWxJek",
+                1614265330,
+                """{"test": 2432232314}"""
+            )
             .ShouldBe("v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
 
     [Theory]

@@ -20,6 +20,9 @@ internal sealed class Receiver : IAsyncDisposable
     /// <summary>By the number of the message, from 1.</summary>
     public Func<int, int> Answer { get; set; } = _ => StatusCodes.Status204NoContent;
 
+    /// <summary>The header <c>Retry-After</c> of every response.</summary>
+    public string? RetryAfter { get; set; }
+
     public Uri Url => new($"{app.Urls.First()}/hook");
 
     public static async Task<Receiver> StartAsync()
@@ -51,6 +54,8 @@ internal sealed class Receiver : IAsyncDisposable
             );
             context.Response.StatusCode = Answer(Messages.Count);
         }
+        if (RetryAfter is not null)
+            context.Response.Headers.RetryAfter = RetryAfter;
         if (context.Response.StatusCode == StatusCodes.Status307TemporaryRedirect)
             context.Response.Headers.Location = "/elsewhere";
     }

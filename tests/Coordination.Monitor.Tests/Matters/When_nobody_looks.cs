@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Coordination.Monitor.Tests.Acting;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Http;
@@ -41,7 +42,7 @@ public abstract class When_nobody_looks(bool postgres)
         (second.Id, second.Body).ShouldBe((first.Id, first.Body), "a repeat can be told by its id");
         NoticeSignature
             .Of(
-                new NoticeReceiver { Secret = Secret }.Key!,
+                new NoticeReceiver { Secret = Secret }.Keys.Single(),
                 second.Id,
                 long.Parse(second.Timestamp, CultureInfo.InvariantCulture),
                 second.Body
@@ -52,6 +53,8 @@ public abstract class When_nobody_looks(bool postgres)
         (data.GetProperty("title").GetString(), data.GetProperty("link").GetString()).ShouldBe(
             ("asking asks a person", $"https://monitor.example.org/coordination/runs/{run}")
         );
+
+        second.Json.GetProperty("text").GetString().ShouldNotBeNull().ShouldContain("asking asks a person");
 
         bool IsFirstTry(int number) =>
             receiver.Messages.Take(number - 1).All(earlier => earlier.Id != receiver.Messages.ElementAt(number - 1).Id);
@@ -79,7 +82,48 @@ public abstract class When_nobody_looks(bool postgres)
         var notices = (await ann.ReadAsync("notices")).GetProperty("rows").EnumerateArray();
         notices
             .Select(notice => notice.TryGetProperty("error", out var error) ? error.GetString() : null)
-            .ShouldContain("it answered 307, and redirects are not followed");
+            .ShouldContain("HTTP 307, redirects are not followed");
+    }
+
+    [Fact, Trait("req", "OPS-02")]
+    public async Task A_receiver_that_is_gone_gets_no_retry()
+    {
+        var notice = await FirstFailureAsync(StatusCodes.Status410Gone);
+
+        (notice.GetProperty("status").GetString(), notice.GetProperty("tries").GetInt32()).ShouldBe(("undelivered", 1));
+    }
+
+    [Fact, Trait("req", "OPS-02")]
+    public async Task A_retry_waits_as_long_as_the_receiver_asks()
+    {
+        var notice = await FirstFailureAsync(StatusCodes.Status429TooManyRequests, retryAfter: "600");
+
+        notice.GetProperty("status").GetString().ShouldBe("waiting");
+        (notice.GetProperty("dueAt").GetDateTimeOffset() - notice.GetProperty("createdAt").GetDateTimeOffset()).ShouldBeInRange(
+            TimeSpan.FromSeconds(600),
+            TimeSpan.FromSeconds(660)
+        );
+    }
+
+    /// <summary>Returns the first notification that the monitor lists with an error.</summary>
+    private async Task<JsonElement> FirstFailureAsync(int status, string? retryAfter = null)
+    {
+        await using var receiver = await Receiver.StartAsync();
+        (receiver.Answer, receiver.RetryAfter) = (_ => status, retryAfter);
+        await using var host = await ActingHost.StartAsync(postgres, monitor => Tell(monitor, receiver));
+        await host.RunAsync("asking", "input-wait");
+        using var ann = host.As("ann", "viewer");
+        JsonElement[] failed = [];
+        await UntilAsync(
+            async () =>
+            {
+                var rows = (await ann.ReadAsync("notices")).GetProperty("rows").EnumerateArray();
+                failed = [.. rows.Where(row => row.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.String)];
+                return failed.Length > 0;
+            },
+            "a failed delivery"
+        );
+        return failed[0];
     }
 
     private static void Tell(MonitorOptions monitor, Receiver receiver)
