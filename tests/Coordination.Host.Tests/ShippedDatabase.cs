@@ -30,6 +30,17 @@ public sealed class ShippedDatabase : IAsyncLifetime
         ended.ExitCode.ShouldBe(0, ended.Stdout + ended.Stderr);
     }
 
+    /// <summary>Runs shell commands beside the server, with its own client programs. <c>HOST</c> is that server.</summary>
+    public async Task<string> ShellAsync(string commands)
+    {
+        var script = $"cd /tmp; export PGPASSWORD={Password}\n{commands}"
+            .Replace("HOST", "127.0.0.1", StringComparison.Ordinal)
+            .Replace("'PASSWORD'", $"'{Password}'", StringComparison.Ordinal);
+        var ended = await server.ExecAsync(["bash", "-e", "-o", "pipefail", "-c", script], Cancel);
+        ended.ExitCode.ShouldBe(0, commands + ended.Stdout + ended.Stderr);
+        return ended.Stdout;
+    }
+
     public async ValueTask InitializeAsync()
     {
         var script = await File.ReadAllBytesAsync(Path.Combine(Root(), "deploy", "postgres", "10-roles.sh"), Cancel);

@@ -1,4 +1,7 @@
 using Coordination.Host.CommandLine;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
 namespace Coordination.Host.Tests;
@@ -41,6 +44,34 @@ public sealed class When_the_database_has_the_shipped_roles(ShippedDatabase ship
             await using var command = new NpgsqlCommand(sql, agent);
             return await command.ExecuteScalarAsync(Cancel);
         }
+    }
+
+    [Fact]
+    public async Task The_documented_backup_by_a_read_only_role_restores_every_row_even_without_the_file_of_roles()
+    {
+        var added = await Typed.RunAsync("teams", "add", "dumped", "--agents", "dumped", "--database", shipped.As("postgres"));
+        added.ExitCode.ShouldBe(ExitCode.Ok, added.All);
+        // A submission that no host takes stays in the outbox, which has row-level security.
+        var services = new ServiceCollection().AddLogging();
+        services.AddCoordinationClient(shipped.As("coordination_app"));
+        await using (var client = services.BuildServiceProvider())
+            await client.GetRequiredService<RunClient>().SubmitAsync(Plan.Named("saved").Step("one", "dumped", new { cents = 1 }));
+        var blocks = ManualBlock.Of("docs/operating/backup.md").Where(block => block.Mark == ManualBlock.YourCommands).ToList();
+
+        await shipped.ShellAsync(Block("pg_read_all_data"));
+        await shipped.ShellAsync(Block("pg_dumpall"));
+        (await shipped.ShellAsync("cat roles.sql")).ShouldContain("team-dumped");
+        await shipped.PsqlAsync("""ALTER ROLE "team-dumped" RENAME TO lost; CREATE DATABASE restored;""");
+        await shipped.ShellAsync(Block("--schema-only"));
+        await shipped.ShellAsync("pg_restore --username=postgres --exit-on-error --dbname=restored coordination.dump");
+
+        var restored = await RowsAsync("restored");
+        restored.ShouldContain(row => row.StartsWith("INSERT INTO coordination.outbox ", StringComparison.Ordinal));
+        restored.ShouldBe(await RowsAsync("coordination"), ignoreOrder: true);
+
+        string Block(string containing) => blocks.Single(block => block.Text.Contains(containing, StringComparison.Ordinal)).Text;
+        async Task<string[]> RowsAsync(string database) =>
+            (await shipped.ShellAsync($"pg_dump --username=postgres --inserts {database} | grep ^INSERT")).Split('\n');
     }
 
     /// <summary>The page says: for whoever may run them.</summary>
