@@ -35,7 +35,11 @@ public sealed class The_Python_agent : IAsyncLifetime
             .Text.Replace("""{"sum": sum(numbers)}""", "'x' * sum(numbers)", StringComparison.Ordinal);
         // The system's python3 has the system's pika.
         agent = Process.Start(
-            new ProcessStartInfo("/usr/bin/python3", ["-c", program, broker.ToString(), "writer"]) { RedirectStandardError = true, UseShellExecute = false }
+            new ProcessStartInfo("/usr/bin/python3", ["-c", program, broker.ToString(), "writer"])
+            {
+                RedirectStandardError = true,
+                UseShellExecute = false,
+            }
         )!;
         await NextAsync("coordination-registry");
         await Eventually.Until(async () => await channel.ConsumerCountAsync(Queue, Cancel) == 1, Patience, "the agent to consume", Cancel);
