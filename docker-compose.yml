@@ -42,6 +42,7 @@ services:
     network_mode: none
     environment:
       COORDINATION_SECRETS: generated
+      COORDINATION_ONLY_TEAMS: ${COORDINATION_ONLY_TEAMS:-false}
     volumes:
       - ./deploy:/deploy:ro
       - all-secrets:/secrets/all
@@ -76,8 +77,9 @@ services:
       retries: 24
 
   rabbitmq:
-    # A node starts on data of the minor version before it, and on no newer one: docs/operating/compose.md has the way up.
+    # The default suits existing data. New installations set a supported version in .env: see docs/operating/compose.md, also for upgrades.
     image: rabbitmq:${COORDINATION_RABBITMQ:-4.2}-management
+    command: ["sh", "/deploy/start.sh"]
     restart: on-failure
     # The data belongs to this name.
     hostname: rabbitmq
@@ -86,6 +88,7 @@ services:
     volumes:
       - rabbitmq-data:/var/lib/rabbitmq
       - rabbitmq-secrets:/run/coordination:ro
+      - ./deploy/rabbitmq/start.sh:/deploy/start.sh:ro
       - ./deploy/rabbitmq/coordination.conf:/etc/rabbitmq/conf.d/20-coordination.conf:ro
     depends_on:
       secrets: { condition: service_completed_successfully }
@@ -157,7 +160,7 @@ services:
       # The port below is this machine's alone. Whoever reaches it has these roles: viewer, operator, approver, admin, payload-reader.
       Coordination__Monitor__Enabled: "true"
       Coordination__Monitor__AllowAnonymous: ${COORDINATION_MONITOR_ROLES-viewer}
-      # True refuses agents that still use coordination-agent, as those from before there were teams do.
+      # True rejects messages from agents that use the shared user coordination-agent.
       Coordination__Guard__OnlyTeams: ${COORDINATION_ONLY_TEAMS:-false}
     volumes:
       - host-secrets:/run/coordination:ro

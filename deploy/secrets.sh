@@ -74,9 +74,17 @@ hashed() {
     salt=$(openssl rand -hex 4 | sed 's/../\\x&/g')
     { printf %b "$salt"; { printf %b "$salt"; cat "$kept/$1"; } | openssl dgst -sha256 -binary; } | base64 -w0
 }
-sed -e "s|@broker-admin@|$(hashed broker-admin)|" \
+definitions=$(sed -e "s|@broker-admin@|$(hashed broker-admin)|" \
     -e "s|@broker-host@|$(hashed broker-host)|" \
     -e "s|@broker-agent@|$(hashed broker-agent)|" \
-    /deploy/rabbitmq/definitions.json >/secrets/rabbitmq/definitions.json
-chmod 444 /secrets/rabbitmq/definitions.json
+    /deploy/rabbitmq/definitions.json)
+# A restart must not recreate the shared user: see rabbitmq/start.sh. Each of its entries is one line, and never the last of its list.
+without_shared_user=$(grep -v '"coordination-agent"' <<<"$definitions")
+only_teams=${COORDINATION_ONLY_TEAMS:-false}
+if [ "${only_teams,,}" = true ]; then
+    definitions=$without_shared_user
+fi
+echo "$definitions" >/secrets/rabbitmq/definitions.json
+echo "$without_shared_user" >/secrets/rabbitmq/definitions.restart.json
+chmod 444 /secrets/rabbitmq/definitions*.json
 echo "secrets: ready (${COORDINATION_SECRETS:-generated})"
