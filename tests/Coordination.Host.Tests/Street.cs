@@ -32,6 +32,12 @@ public sealed class Street : IAsyncLifetime
     /// <summary>A question that most voters answer when they are let.</summary>
     public const string Slow = "Pay it back, when there is time?";
 
+    /// <summary>A question on which each voter has another opinion.</summary>
+    public const string Divisive = "Pay it back, or not?";
+
+    /// <summary>What an agent asks a person.</summary>
+    public const string Question = "Pay?\nThe order was delivered late.";
+
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string mark = Guid.NewGuid().ToString("N")[..8];
     private readonly List<IHost> processes = [];
@@ -260,18 +266,21 @@ public sealed class Street : IAsyncLifetime
     public sealed record Parcel(long Cents, string Note = "");
 
     /// <summary>Makes an effect; blue's waits for its gate first.</summary>
-    private sealed class Worker(Street street) : IAgent<Parcel, Parcel>
+    private sealed class Worker(Street street) : ICompensatingAgent<Parcel, Parcel>
     {
         private static readonly EffectTool Pay = new("pay", EffectClass.Keyed);
 
         public async Task<Parcel> ExecuteAsync(Parcel input, AgentContext context, CancellationToken cancellationToken)
         {
             if (input.Note == "ask")
-                context.Ask<bool>("pay", "Pay?");
+                context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")
                 await street.Gate(context.RunId).Task.WaitAsync(cancellationToken);
             return await context.Effect(Pay, input, (_, _) => Task.FromResult(input), decision: context.Decision);
         }
+
+        public Task CompensateAsync(Parcel input, Parcel output, AgentContext context, CancellationToken cancellationToken) =>
+            context.Effect(Pay, -input.Cents, (_, _) => Task.FromResult(true));
     }
 
     /// <summary>Is for a refund; of a slow question all but one wait for the ballot's gate.</summary>
@@ -281,7 +290,13 @@ public sealed class Street : IAsyncLifetime
         {
             if (context.AgentType != "red-vote" && question.Question == Slow)
                 await street.Gate(question.BallotId).Task.WaitAsync(cancellationToken);
-            return VoteAnswer.For("refund", 0.9);
+            var choice = (question.Question, context.AgentType) switch
+            {
+                (Divisive, "red-eye") => "review",
+                (Divisive, "blue-vote") => "refuse",
+                _ => "refund",
+            };
+            return VoteAnswer.For(choice, 0.9);
         }
     }
 }

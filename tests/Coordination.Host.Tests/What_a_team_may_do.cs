@@ -109,10 +109,10 @@ public sealed partial class What_a_team_may_do(Street street)
         string[] verbs = ["SELECT", "INSERT", "UPDATE", "DELETE"];
         foreach (var team in Teams)
         {
-            var isAgents = (await TeamAsync(team)).Types.Any();
+            var kind = await TeamAsync(team);
             (await MayAsync(source, street.Logins[team].Name)).ShouldBe(
                 TableRights
-                    .All.Where(right => isAgents || !right.ForAgents)
+                    .All.Where(right => right.AppliesTo(kind))
                     .SelectMany(right =>
                         verbs.Where(verb => right.Grants.Contains(verb, StringComparison.Ordinal)).Select(verb => $"{right.Table} {verb}")
                     ),
@@ -120,6 +120,25 @@ public sealed partial class What_a_team_may_do(Street street)
                 team
             );
         }
+    }
+
+    /// <summary>Existing teams get a change of their rights only if its revision is higher than theirs.</summary>
+    [Fact]
+    public void A_change_of_the_grants_or_policies_has_a_new_revision()
+    {
+        var team = new Team
+        {
+            Name = "any",
+            Agents = ["work"],
+            ForPeople = true,
+        };
+
+        var hash = System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(TeamGrants.Rights(team))));
+
+        (TableRights.Revision, Convert.ToHexStringLower(hash)[..12]).ShouldBe(
+            (1, "9d6d96565f9a"),
+            "raise TableRights.Revision, then copy both values"
+        );
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Reads ballots through the views <c>own_ballot</c> and <c>own_ballot_rejection</c>, which show a team what is its own, and their records through <c>coord_v1_ballot_record</c>.</summary>
+/// <summary>Reads ballots through the views <c>own_ballot</c> and <c>own_ballot_rejection</c>, which show a team what is its own, and their records.</summary>
 internal sealed class BallotQueries(IUnitOfWorkFactory units)
 {
     private const string Columns =
@@ -13,6 +13,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string ballots = units.Dialect.Table("own_ballot");
+    private readonly string records = units.Dialect.Table(units.Dialect.TeamLogin is null ? "coord_v1_ballot_record" : "own_ballot_record");
 
     public async Task<BallotInfo?> FindAsync(Guid ballotId, CancellationToken cancellationToken)
     {
@@ -78,7 +79,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
     public Task<IReadOnlyList<BallotLine>> RecordAsync(Guid ballotId, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
-                $"SELECT seq, at, kind, line, hash, record_hash FROM {sql.Table("coord_v1_ballot_record")} WHERE ballot_id = @ballot ORDER BY seq",
+                $"SELECT seq, at, kind, line, hash, record_hash FROM {records} WHERE ballot_id = @ballot ORDER BY seq",
                 ("ballot", ballotId, ColumnKind.Uuid)
             ),
             row => new BallotLine(

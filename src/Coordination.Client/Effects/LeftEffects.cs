@@ -39,49 +39,68 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     /// <summary>Puts in doubt what was begun by stopped attempts and has no end. Returns how many of those it has looked after.</summary>
     public async Task<int> AskAboutAsync(CancellationToken cancellationToken)
     {
-        await using var work = units.Create();
-        var stopped = await work.QueryAsync(
+        var stopped = await units.QueryAsync(
             new Statement(
                 $"""
                 SELECT id, run_id, step_id, compensating FROM {claims} AS c
                 WHERE state = 'done' AND cancel_requested AND epoch > 0 AND claimed_at < (SELECT {sql.NowPlus("@settled")})
                   AND NOT EXISTS (SELECT 1 FROM {effects} AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id AND e.compensating = c.compensating
                     AND e.status IN ('open', 'unknown', 'accepted') AND e.changed_at >= (SELECT {sql.NowPlus("@settled")}))
-                ORDER BY claimed_at LIMIT {Batch} {sql.ForUpdateSkipLocked}
+                ORDER BY claimed_at LIMIT {Batch}
                 """,
                 ("settled", -(long)Settled.TotalMilliseconds, ColumnKind.Int64)
             ),
             row => (Id: sql.ReadGuid(row, 0), RunId: sql.ReadGuid(row, 1), StepId: row.GetString(2), Compensating: row.GetBoolean(3)),
             cancellationToken
         );
-        if (stopped.Count == 0)
-        {
-            return 0;
-        }
-
         foreach (var (id, runId, stepId, compensating) in stopped)
         {
-            var states = EffectHistory.Of(await journal.OfStepAsync(runId, stepId, compensating, cancellationToken));
-            foreach (var state in states.Values.Where(state => WithoutEnd.Contains(Words.Of(state.Status))))
+            try
             {
-                Write(
-                    work,
-                    state,
-                    await LastAsync(runId, stepId, compensating, state.Key, cancellationToken) with
-                    {
-                        Kind = JournalKind.Outcome,
-                        Status = Words.Of(EffectStatus.InDoubt),
-                        Code = ReasonCode.InDoubt,
-                        Detail = "The step was stopped during the call.",
-                    }
+                await AskAboutAsync(id, runId, stepId, compensating, cancellationToken);
+            }
+            catch (Exception error) when (error is not OperationCanceledException && !Outage.Is(error))
+            {
+                // Another process was faster, or a team has stored records that make no sense. The claim waits for its next turn and blocks no other.
+                await units.ExecuteAsync(
+                    new Statement(
+                        $"UPDATE {claims} SET claimed_at = {sql.Now} WHERE id = @id AND cancel_requested",
+                        ("id", id, ColumnKind.Uuid)
+                    ),
+                    cancellationToken
                 );
             }
+        }
 
-            work.Execute(new Statement($"UPDATE {claims} SET cancel_requested = FALSE WHERE id = @id", ("id", id, ColumnKind.Uuid)));
+        return stopped.Count;
+    }
+
+    private async Task AskAboutAsync(Guid id, Guid runId, string stepId, bool compensating, CancellationToken cancellationToken)
+    {
+        await using var work = units.Create(alone: true);
+        work.Execute(
+            new Statement($"UPDATE {claims} SET cancel_requested = FALSE WHERE id = @id AND cancel_requested", ("id", id, ColumnKind.Uuid))
+            {
+                MustAffect = Changed,
+            }
+        );
+        var states = EffectHistory.Of(await journal.OfStepAsync(runId, stepId, compensating, cancellationToken));
+        foreach (var state in states.Values.Where(state => WithoutEnd.Contains(Words.Of(state.Status))))
+        {
+            Write(
+                work,
+                state,
+                await LastAsync(runId, stepId, compensating, state.Key, cancellationToken) with
+                {
+                    Kind = JournalKind.Outcome,
+                    Status = Words.Of(EffectStatus.InDoubt),
+                    Code = ReasonCode.InDoubt,
+                    Detail = "The step was stopped during the call.",
+                }
+            );
         }
 
         await work.CommitAsync(cancellationToken);
-        return stopped.Count;
     }
 
     /// <summary>Writes down what a person says of an effect, with the commit. It fails where a worker still has the step.</summary>
@@ -147,10 +166,11 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 UPDATE {effects} SET status = @status, version = version + 1, changed_at = {sql.Now}
-                WHERE run_id = @run AND effect_key = @key AND version = @version
+                WHERE run_id = @run AND step_id = @step AND effect_key = @key AND version = @version
                 """,
                 ("status", record.Status, ColumnKind.Text),
                 ("run", record.RunId, ColumnKind.Uuid),
+                ("step", record.StepId, ColumnKind.Text),
                 ("key", record.Key, ColumnKind.Text),
                 ("version", state.Version, ColumnKind.Int32)
             )
@@ -162,7 +182,12 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         {
             // Whoever else wants the same business effect may have it.
             work.Execute(
-                new Statement($"DELETE FROM {sql.Table("effect_guard")} WHERE effect_key = @key", ("key", record.Key, ColumnKind.Text))
+                new Statement(
+                    $"DELETE FROM {sql.Table("effect_guard")} WHERE run_id = @run AND step_id = @step AND effect_key = @key",
+                    ("run", record.RunId, ColumnKind.Uuid),
+                    ("step", record.StepId, ColumnKind.Text),
+                    ("key", record.Key, ColumnKind.Text)
+                )
             );
         }
     }

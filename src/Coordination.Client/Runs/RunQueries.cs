@@ -192,8 +192,11 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         try
         {
             // The view comes with the monitor's tables. A process that hosts runs without them has the run's row.
+            var questions = sql.TeamLogin is null
+                ? $"{sql.Table("coord_v1_payloads")} WHERE kind = 'question'"
+                : $"{sql.Table("own_question")} WHERE TRUE";
             asked =
-                await ReadAsync($"body FROM {sql.Table("coord_v1_payloads")} WHERE kind = 'question'", body => [Parse<InputRequired>(body)])
+                await ReadAsync($"body FROM {questions}", body => [Parse<InputRequired>(body)])
                 ?? await ReadAsync(
                     $"content FROM {sql.Table("run")} WHERE content IS NOT NULL",
                     content =>

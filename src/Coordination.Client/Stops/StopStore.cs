@@ -159,12 +159,12 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
                         owners.GetValueOrDefault(row.GetString(1)),
                         row.GetString(2),
                         sql.ReadGuid(row, 3)
-                    ) + StopPlaces.OfCall(row.GetString(5), row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9)),
+                    ) + StopPlaces.OfCall(Text(row, 5), row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9)),
                     Call: new CallUnderWay(
                         sql.ReadGuid(row, 3),
                         row.GetString(4),
-                        row.GetString(5),
-                        row.GetString(6),
+                        Text(row, 5),
+                        Text(row, 6),
                         sql.ReadTime(row, 7),
                         row.GetString(8)
                     )
@@ -184,14 +184,29 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         }
 
         return covered;
+
+        static string Text(DbDataReader row, int column) => row.IsDBNull(column) ? "" : row.GetString(column);
     }
 
     private static string Places(string tenant, string agentType, string? owner, string envelope, Guid runId)
     {
-        var cause = System.Text.Json.JsonSerializer.Deserialize<Envelope>(envelope, AgentJson.Options);
+        var cause = CauseOf(envelope);
         // A vote's claim has the ballot's id: it belongs to the run that waits for the ballot.
         return StopPlaces.Of(tenant, [agentType], cause?.RunId ?? runId, cause?.TransactionId ?? default)
             + (owner is null ? "" : StopPlaces.Lines([StopPlaces.Owner(owner)]));
+    }
+
+    /// <summary>A team can store any text in its claims, and must not keep an operator from stopping work.</summary>
+    private static Envelope? CauseOf(string envelope)
+    {
+        try
+        {
+            return System.Text.Json.JsonSerializer.Deserialize<Envelope>(envelope, AgentJson.Options);
+        }
+        catch (System.Text.Json.JsonException)
+        {
+            return null;
+        }
     }
 
     private static readonly IReadOnlyDictionary<string, string> NoOwners = new Dictionary<string, string>(0, StringComparer.Ordinal);

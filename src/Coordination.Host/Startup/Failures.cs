@@ -24,6 +24,7 @@ internal static class Failures
                 ExitCode.PendingMigrations,
                 "The database lacks tables or views this command reads. Run `coordination migrate` with a user that may create tables."
             ),
+            TeamRightException refused => new(ExitCode.Failed, refused.Message),
             PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } refused => new(
                 ExitCode.Failed,
                 $"The database user lacks a privilege: {refused.MessageText}. If these are a team's settings, use the host's instead."

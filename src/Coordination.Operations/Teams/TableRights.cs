@@ -1,14 +1,19 @@
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Monitor;
 
 /// <summary>
-/// What a team's role may do in the database: a line for each table and view of which it sees anything. A table that is not here is closed to it. Rows are kept apart by
-/// policies that hold for the role alone: what hosts do costs no more than before.
+/// What a team's role may do in the database; a relation that is not listed is closed to it. Decision 26 says what trusts each row that a team can write.
+/// PostgreSQL skips the SELECT policy for an UPDATE or DELETE without a condition, so every policy must be sufficient by itself.
 /// </summary>
 internal static class TableRights
 {
-    private const string Own = "written_by = CAST(SESSION_USER AS text) AND token IS NULL";
+    /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
+    public const int Revision = 1;
+
+    private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
     public static IReadOnlyList<TableRight> All { get; } =
     [
@@ -17,65 +22,106 @@ internal static class TableRights
             "SELECT, DELETE, UPDATE (due_at, handed_over_at, last_error, attempts, failures), INSERT (message_id, due_at, created_at, group_id, ordered, token, message_type, destination, endpoint, content_type, body, meta, mandatory, expires_at, attempts)"
         )
         {
-            // Timers are the host's. Who wrote a row is the database's word: the column is not among those to write.
-            Sees = _ => Own,
+            // Timers, which have a token, are the host's.
+            Sees = _ => $"{Own} AND token IS NULL",
+            Bounds = [.. Times("due_at", "created_at", "handed_over_at", "expires_at"), .. Numbers(Counter, "attempts")],
         },
-        new("dead_letter", "SELECT, INSERT, UPDATE (replaced_by)")
+        new(
+            "dead_letter",
+            "SELECT, UPDATE (replaced_by), INSERT (direction, endpoint, reason, detail, parked_at, attempts, state, failures, replaces, message_id, group_id, message_type, destination, content_type, body, meta, mandatory, expires_at)"
+        )
         {
-            // What its own agents could not take. Tried again it goes to them, and to nobody else.
-            Sees = team => $"direction = 'in' AND endpoint = ANY ({Queues(team)}) AND destination = 'exchange:' || endpoint",
+            Sees = team => $"{Own} AND direction = 'in' AND endpoint = ANY ({Queues(team)}) AND destination = 'exchange:' || endpoint",
+            Bounds = [.. Times("parked_at", "expires_at"), .. Numbers(Counter, "attempts")],
         },
         new("own_run", "SELECT"),
         new("own_rejection", "SELECT"),
         new("own_submission_letter", "SELECT"),
         new("own_ballot", "SELECT"),
         new("own_ballot_rejection", "SELECT"),
+        new("coord_v1_steps", "SELECT") { ForPeople = true },
+        new("own_question", "SELECT") { ForPeople = true },
+        new("own_ballot_record", "SELECT") { ForPeople = true },
         new("coord_v1_agents", "SELECT (agent_type)"),
-        // Whether the tables are there that a program needs.
+        // A program checks whether the tables that it needs exist.
         new("__migrations_messaging", "SELECT"),
         new("__migrations_workers", "SELECT"),
-        // Ids alone, which say nothing to whoever has not got the message.
-        new("inbox", "SELECT, INSERT") { ForAgents = true },
+        new("inbox", "SELECT, INSERT")
+        {
+            ForAgents = true,
+            Sees = team => $"consumer_id = ANY ({Array(team.Types.SelectMany(Consumers), "uuid")})",
+            Bounds = Times("received_at"),
+        },
         new("redelivery", "SELECT, INSERT, UPDATE (count, at, failures)")
         {
             ForAgents = true,
             Sees = team => $"consumer_id = ANY ({Array(team.Types.Select(Deliveries), "uuid")})",
+            Bounds = [.. Times("at"), .. Numbers(Counter, "count")],
         },
-        new("step_claim", "SELECT, INSERT, UPDATE, DELETE")
+        new(
+            "step_claim",
+            "SELECT, INSERT, DELETE, UPDATE (state, owner, epoch, crashes, expires_at, cancel_requested, message, envelope, claimed_at, needs_contract, needs_definition, held, held_places)"
+        )
         {
             ForAgents = true,
-            Sees = team => $"agent_type = ANY ({Array(team.Types, "text")}) AND tenant = '{team.Tenant}'",
+            Sees = OwnClaims,
+            Inserts = _ => IsAssigned,
+            Bounds = [.. Times("expires_at", "created_at", "claimed_at"), .. Numbers(Counter, "crashes", "wakes", "epoch")],
         },
-        new("effect_journal", "SELECT, INSERT") { ForAgents = true, Sees = _ => OfOwnStep("effect_journal") },
+        new("effect_journal", "SELECT, INSERT")
+        {
+            ForAgents = true,
+            Sees = _ => OfOwnStep("effect_journal", sameDirection: true),
+            Bounds =
+            [
+                .. Times("at"),
+                "seq > 0",
+                .. Numbers(Amount, "seq", "input_tokens", "output_tokens", "cost_micro_usd", "duration_ms"),
+            ],
+        },
         new("effect_journal_hash", "SELECT") { ForAgents = true },
         new("effect", "SELECT, INSERT, UPDATE (status, calls, version, changed_at)")
         {
             ForAgents = true,
-            Sees = team => $"tenant = '{team.Tenant}' AND {OfOwnStep("effect")}",
+            Sees = team => $"{OfTenant(team)} AND {OfOwnStep("effect", sameDirection: true)}",
+            Bounds = [.. Times("created_at", "changed_at"), .. Numbers(Counter, "calls", "version")],
         },
-        new("effect_guard", "SELECT, INSERT, UPDATE, DELETE")
+        new("effect_guard", "SELECT, INSERT, DELETE, UPDATE (effect_key, run_id, step_id, held_until)")
         {
             ForAgents = true,
-            // Who has made a business effect is everybody's business who must not make it again.
-            Sees = team => $"tenant = '{team.Tenant}'",
-            Writes = _ => OfOwnStep("effect_guard"),
-            Changes = _ => $"(held_until <= clock_timestamp() OR {OfOwnStep("effect_guard")})",
+            // A business effect happens once for the whole tenant, so all its teams see who holds a guard.
+            Sees = OfTenant,
+            Writes = team => $"{OfTenant(team)} AND {OfOwnStep("effect_guard")}",
+            Changes = team => $"{OfTenant(team)} AND (held_until <= clock_timestamp() OR {OfOwnStep("effect_guard")})",
+        },
+        new("ballot_decision", "SELECT")
+        {
+            ForAgents = true,
+            Sees = team => $"{OfTenant(team)} AND (run_id IS NULL OR {OfOwnStep("ballot_decision")})",
         },
         new("decision_use", "SELECT, INSERT, UPDATE (effect_key)")
         {
             ForAgents = true,
-            Sees = _ => "TRUE",
-            Writes = _ => OfOwnStep("decision_use"),
+            Sees = _ => OfVisibleDecision,
+            Writes = _ => $"{OfVisibleDecision} AND {OfOwnStep("decision_use")}",
             Changes = _ => OfOwnStep("decision_use"),
+            Bounds = Times("used_at"),
         },
-        // What was decided, and nothing of how, or of ballots that are open.
-        new("ballot_decision", "SELECT") { ForAgents = true, Sees = team => $"tenant = '{team.Tenant}'" },
-        new("retry_budget", "SELECT, INSERT, UPDATE, DELETE") { ForAgents = true },
+        new("retry_budget", "SELECT, INSERT, DELETE, UPDATE (firsts, retries)")
+        {
+            ForAgents = true,
+            // A trigger puts the login in front of the worker's name.
+            Sees = team => $"starts_with(worker, '{team.Login}' || chr(31))",
+        },
         new("fleet_stop", "SELECT") { ForAgents = true },
-        // To whom an agent type belongs, whose work may be stopped by that.
+        // A stop can name the owner of an agent type.
         new("agent_type", "SELECT (agent_type, owner)") { ForAgents = true },
-        // How long a step may wait. Ids and times say nothing of what a run does.
-        new("run", "SELECT (run_id, deadline_at)") { ForAgents = true },
+        // The run's deadline limits how long a step may wait.
+        new("run", "SELECT (run_id, deadline_at)")
+        {
+            ForAgents = true,
+            Sees = _ => "EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = run.run_id)",
+        },
     ];
 
     /// <summary>Tables and views that no team's role can touch. Every one there is stands here or above.</summary>
@@ -136,40 +182,78 @@ internal static class TableRights
         "coord_v1_plan_steps",
         "coord_v1_rejections",
         "coord_v1_runs",
-        "coord_v1_steps",
         "coord_v1_stops",
         "coord_v1_timers",
         "coord_v1_voters",
     ];
 
-    /// <summary>Functions that act with the rights of the tables' owner, for everybody who can call them. Each asks itself who that is.</summary>
-    public static IReadOnlyList<string> Functions { get; } = ["empty_inbox_bucket", "read_body", "store_body"];
+    /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>
+    public static IReadOnlyList<string> Functions { get; } =
+    ["confine_to_own_runs", "empty_inbox_bucket", "has_claim", "is_assigned", "read_body", "store_body"];
 
-    private static string OfOwnStep(string table) =>
-        $"EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = {table}.run_id AND c.step_id = {table}.step_id)";
+    /// <summary>The condition on <c>step_claim</c> that the host gave this work to this agent type and tenant.</summary>
+    public const string IsAssigned = "coordination.is_assigned(run_id, step_id, attempt, compensating, agent_type, tenant)";
+
+    private const string OfVisibleDecision =
+        "EXISTS (SELECT FROM coordination.ballot_decision d WHERE d.ballot_id = decision_use.ballot_id)";
+
+    // Hosts increment and add up these numbers, and read these times into .NET: none may overflow there.
+    private const long Counter = 1_000_000_000;
+    private const long Amount = 1_000_000_000_000;
+
+    public static string OwnClaims(Team team) => $"agent_type = ANY ({Array(team.Types, "text")}) AND {OfTenant(team)}";
+
+    private static string OfTenant(Team team) => $"tenant = '{team.Tenant}'";
+
+    // The subquery sees only the team's own claims. A step and its compensation can belong to different teams.
+    private static string OfOwnStep(string table, bool sameDirection = false) =>
+        $"EXISTS (SELECT FROM coordination.step_claim c WHERE c.run_id = {table}.run_id AND c.step_id = {table}.step_id"
+        + (sameDirection ? $" AND c.compensating = {table}.compensating)" : ")");
+
+    private static string[] Times(params string[] columns) =>
+        [.. columns.Select(column => $"({column} BETWEEN '1970-01-01Z' AND '9999-01-01Z') IS NOT FALSE")];
+
+    private static string[] Numbers(long most, params string[] columns) =>
+        [.. columns.Select(column => $"({column} BETWEEN -{most} AND {most}) IS NOT FALSE")];
 
     private static string Queues(Team team) => Array(team.Types.Select(Wire.AgentEndpoint), "text");
 
+    private static IEnumerable<string> Consumers(string agentType) =>
+        ((Type[])[typeof(ExecuteStep), typeof(CompensateStep), typeof(RequestVote), typeof(CancelStep)]).Select(message =>
+            ConsumerId.Of(Wire.AgentEndpoint(agentType), typeof(StepConsumer).FullName, message.FullName).ToString()
+        );
+
     private static string Deliveries(string agentType) => RedeliveryKey.Of(Wire.AgentEndpoint(agentType), Guid.Empty).ConsumerId.ToString();
 
-    // Names of types, tenants and ids hold no quote: they are checked before.
+    // Names of types, tenants and ids are validated before, and hold no quote.
     private static string Array(IEnumerable<string> values, string type) => $"'{{{string.Join(',', values)}}}'::{type}[]";
 }
 
 /// <summary>A table or view, and what a team may do there.</summary>
 /// <param name="Table">Its name.</param>
-/// <param name="Grants">As GRANT has them.</param>
+/// <param name="Grants">The privileges, in the syntax of GRANT.</param>
 internal sealed record TableRight(string Table, string Grants)
 {
     /// <summary>Only for teams that have agents or voters.</summary>
     public bool ForAgents { get; init; }
 
-    /// <summary>The rows it sees; null: it is a view that says so itself, or all.</summary>
+    /// <summary>Only for teams for people.</summary>
+    public bool ForPeople { get; init; }
+
+    /// <summary>The rows that the team reads; null for all rows, and for a view that filters by itself.</summary>
     public Func<Team, string>? Sees { get; init; }
 
-    /// <summary>The rows it may add or make of others; null: those it sees.</summary>
+    /// <summary>The rows that it may insert or produce by an update; null for those that it reads.</summary>
     public Func<Team, string>? Writes { get; init; }
 
-    /// <summary>The rows it may change or delete; null: those it sees.</summary>
+    /// <summary>A further condition for inserts, on columns that the team cannot update.</summary>
+    public Func<Team, string>? Inserts { get; init; }
+
+    /// <summary>The rows that it may update or delete; null for those that it reads.</summary>
     public Func<Team, string>? Changes { get; init; }
+
+    /// <summary>Conditions on the values that it writes.</summary>
+    public IReadOnlyList<string> Bounds { get; init; } = [];
+
+    public bool AppliesTo(Team team) => (!ForAgents || team.Types.Any()) && (!ForPeople || team.ForPeople);
 }

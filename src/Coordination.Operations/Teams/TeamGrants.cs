@@ -5,8 +5,16 @@ namespace Coordination.Monitor;
 /// <summary>The statements that grant a team's role its table privileges and row policies, as <see cref="TableRights"/> lists them.</summary>
 internal static class TeamGrants
 {
-    public static IEnumerable<string> Grant(Team team) =>
-        TableRights.All.Where(right => team.Types.Any() || !right.ForAgents).SelectMany(right => Grant(right, team, $"\"{team.Login}\""));
+    /// <summary>Every team has this policy. Its comment holds the revision of the team's rights, and goes when any release drops the policy.</summary>
+    public static string MarkerOf(string login) => $"{login} SELECT";
+
+    public static IEnumerable<string> Grant(Team team) => [.. Rights(team), Mark(team)];
+
+    public static IEnumerable<string> Rights(Team team) =>
+        TableRights.All.Where(right => right.AppliesTo(team)).SelectMany(right => Grant(right, team, $"\"{team.Login}\""));
+
+    public static string Mark(Team team) =>
+        $"COMMENT ON POLICY \"{MarkerOf(team.Login)}\" ON coordination.outbox IS '{TableRights.Revision}'";
 
     public static IEnumerable<string> Revoke(string login) =>
         [
@@ -28,7 +36,7 @@ internal static class TeamGrants
         if (right.Sees is null)
             yield break;
         var table = $"coordination.{right.Table}";
-        // Everybody else has what the table's grants say, as before there were policies.
+        // All other roles keep what the table's grants give them.
         yield return $"""
             DO $$ BEGIN
                 IF NOT EXISTS (SELECT FROM pg_policies WHERE schemaname = 'coordination' AND tablename = '{right.Table}' AND policyname = 'everybody') THEN
@@ -38,12 +46,14 @@ internal static class TeamGrants
             END $$
             """;
         var sees = right.Sees(team);
-        var (writes, changes) = (right.Writes?.Invoke(team) ?? sees, right.Changes?.Invoke(team) ?? sees);
+        var writes = string.Join(" AND ", [right.Writes?.Invoke(team) ?? sees, .. right.Bounds]);
+        var changes = right.Changes?.Invoke(team) ?? sees;
         foreach (var command in Commands.Where(command => right.Grants.Contains(command, StringComparison.Ordinal)))
         {
             var condition = command switch
             {
                 "SELECT" => $"USING ({sees})",
+                "INSERT" when right.Inserts is { } inserts => $"WITH CHECK ({writes} AND {inserts(team)})",
                 "INSERT" => $"WITH CHECK ({writes})",
                 "UPDATE" => $"USING ({changes}) WITH CHECK ({writes})",
                 _ => $"USING ({changes})",

@@ -204,5 +204,6 @@ public sealed class GuardOptions
     /// <summary>This process' own user of the broker.</summary>
     internal string? OwnUser { get; set; }
 
-    internal bool IsHost(string name) => name == OwnUser || Hosts.Contains(name);
+    /// <summary>Whether <see cref="OnlyTeams"/> refuses this broker user or database role.</summary>
+    internal bool IsStranger(string name) => OnlyTeams && !Team.IsLogin(name) && name != OwnUser && !Hosts.Contains(name);
 }

@@ -40,12 +40,6 @@ internal sealed partial class Parking(
             }
         }
 
-        if (SenderCheck.TeamOf(context) is { } team)
-        {
-            // Whoever tries it again does not become its sender.
-            headers[Team.Header] = team;
-        }
-
         var message = new OutgoingMessage
         {
             MessageId = Id(headers.GetValueOrDefault("MessageId")) ?? Guid.CreateVersion7(clock.GetUtcNow()),
@@ -67,7 +61,7 @@ internal sealed partial class Parking(
                         Endpoint = endpoint,
                         Reason = reason,
                         Detail = Storable(detail),
-                        Message = message,
+                        Message = Origin.Of(context).Stamp(message, options),
                         Failures = Failures(context, reason, detail),
                     },
                     CancellationToken.None
@@ -156,6 +150,12 @@ internal sealed partial class ParkFaulted(Parking parking, TimeProvider clock, I
             return;
         }
 
+        if (Refusal(context.Exception) is { } missing)
+        {
+            await parking.ParkAsync(context, ReasonCode.SenderMismatch, missing.Message).ConfigureAwait(false);
+            return;
+        }
+
         var incident = Guid.CreateVersion7(clock.GetUtcNow()).ToString("N");
         LogFaulted(context.Exception, incident, Wire.EndpointOf(context.InputAddress.ToString()));
         await parking
@@ -168,6 +168,9 @@ internal sealed partial class ParkFaulted(Parking parking, TimeProvider clock, I
     }
 
     public void Probe(ProbeContext context) => context.CreateFilterScope("parkFaulted");
+
+    private static TeamRightException? Refusal(Exception? exception) =>
+        exception is null ? null : exception as TeamRightException ?? Refusal(exception.InnerException);
 
     [LoggerMessage(3102, LogLevel.Error, "Incident {Incident}: a handler at {Endpoint} failed")]
     private partial void LogFaulted(Exception exception, string incident, string endpoint);

@@ -5,12 +5,12 @@ using MassTransit;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Whether a sender may send what it sends. The broker vouches for its user, the database for the role that wrote a row of the outbox, and a host for the team whose message it
-/// passes on; nothing else in a message names its sender.
+/// Checks whether a sender may send a message. The broker attests its user and the route, the database attests the role that wrote a row, and a host names the team
+/// whose message it forwards. Nothing else in a message identifies its sender.
 /// </summary>
-internal sealed class SenderCheck(KnownTeams teams, GuardOptions options)
+internal sealed class SenderCheck(KnownTeams teams, GuardOptions options, IUnitOfWorkFactory units)
 {
-    /// <summary>A message that has arrived and is well formed. The team it comes from is kept with it, for whoever handles it.</summary>
+    /// <summary>Checks a well-formed message that has arrived. The sending team is kept with it as a payload for its handler.</summary>
     public async ValueTask<Problem?> OfArrivalAsync(ReceiveContext context, string contractId, object message, Envelope envelope)
     {
         if (MessageRights.Find(contractId) is not { } right)
@@ -18,93 +18,110 @@ internal sealed class SenderCheck(KnownTeams teams, GuardOptions options)
             return null;
         }
 
-        var sentBy = TeamOf(context);
-        if (!IsForHosts(Wire.EndpointOf(context.InputAddress.ToString())))
+        var (origin, endpoint) = (Origin.Of(context), Wire.EndpointOf(context.InputAddress.ToString()));
+        if (origin.Detour is { } detour && (IsForHosts(endpoint) || Wire.AgentTypeOf(endpoint) is not null))
         {
-            // Only hosts and the agent's own team reach its queue, and a host names the team whose message it passes on.
-            return sentBy is not null && context.TransportHeaders.TryGetHeader(Team.Header, out _) && right.Senders == MessageSenders.Host
-                ? TeamRules.Mismatch("headers." + Team.Header, $"{sentBy} may not send {contractId}.")
-                : null;
+            return TeamRules.Mismatch("route", $"The message reached {endpoint} through {detour}. No host declares that route.");
         }
 
-        if (await OfUserAsync(context).ConfigureAwait(false) is { } stranger)
+        if (!IsForHosts(endpoint))
+        {
+            return AtAgent(origin, right);
+        }
+
+        if (origin.Author is { } author && IsOfTeam(author))
+        {
+            return TeamRules.Mismatch(
+                "headers." + Team.AuthorHeader,
+                $"The message is a dead letter of {author} and may not be sent to {endpoint}."
+            );
+        }
+
+        var stranger =
+            await OfUserAsync(origin.Publisher, context.CancellationToken).ConfigureAwait(false)
+            ?? await OfUserAsync(origin.Author, context.CancellationToken).ConfigureAwait(false);
+        if (stranger is not null || origin.TeamLogin is not { } login)
         {
             return stranger;
         }
 
-        if (sentBy is null)
+        if (await teams.FindAsync(login, context.CancellationToken).ConfigureAwait(false) is not { } team)
         {
-            return null;
-        }
-
-        if (await teams.FindAsync(sentBy, context.CancellationToken).ConfigureAwait(false) is not { } team)
-        {
-            return TeamRules.Unregistered("sender", $"{sentBy} is no team any more.");
+            return Removed("sender", login);
         }
 
         context.AddOrUpdatePayload(() => team, _ => team);
         return TeamRules.Refusal(team, right, message, envelope);
     }
 
-    /// <summary>A row that this process has found in the outbox: the message as it is to be passed on, and why it must not be.</summary>
+    /// <summary>Checks an outbox row of another role. Returns the message as it is to be forwarded, and the reason if it must not be.</summary>
     public async ValueTask<(OutgoingMessage Message, Problem? Refusal)> OfRowAsync(OutboxRow row, CancellationToken cancellationToken)
     {
-        var message = row.Message;
         if (row.Writer is not { } writer)
         {
-            return (message, null);
+            return (row.Message, null);
         }
 
         if (!Team.IsLogin(writer))
         {
-            return (message, options.OnlyTeams && !options.IsHost(writer) ? Stranger("writer", writer) : null);
+            return (row.Message, options.IsStranger(writer) ? Stranger("writer", writer) : null);
         }
 
-        message = Team.SentBy(writer, message);
-        if (await teams.FindAsync(writer, cancellationToken).ConfigureAwait(false) is not { } team)
+        // The broker closes the channel for an expiration that is out of range; the receiver checks the deadline anyway.
+        var message = Team.SentBy(writer, row.Message) with
         {
-            return (message, TeamRules.Unregistered("writer", $"{writer} is no team any more."));
-        }
-
-        // What is for others a team sends itself, with its own rights at the broker.
-        var endpoint = Wire.EndpointOf(message.Destination);
-        return IsForHosts(endpoint) || team.Types.Contains(Wire.AgentTypeOf(endpoint) ?? "", StringComparer.Ordinal)
-            ? (message, null)
-            : (message, TeamRules.Mismatch("destination", $"Team '{team.Name}' may not send to {endpoint}."));
+            ExpiresAt = null,
+        };
+        return await teams.FindAsync(writer, cancellationToken).ConfigureAwait(false) is { } team
+            ? (message, TeamRules.RowRefusal(team, message, options.Limits))
+            : (message, Removed("writer", writer));
     }
 
-    /// <summary>The team that a message comes from, by its user and role; null where it comes from none.</summary>
-    public static string? TeamOf(ReceiveContext context) =>
-        UserOf(context) is { } user && Team.IsLogin(user) ? user
-        : context.TransportHeaders.TryGetHeader(Team.Header, out var passedOn) ? Convert.ToString(passedOn)
-        : null;
+    public static bool IsForHosts(string endpoint) => endpoint is Wire.RunsEndpoint or Wire.BallotsEndpoint or Wire.RegistryEndpoint;
 
-    /// <summary>Who brought it, where that is no team: a host, or somebody from before there were teams.</summary>
-    private async ValueTask<Problem?> OfUserAsync(ReceiveContext context)
+    /// <summary>A worker cannot read the table of teams. It knows its own login, and takes no command that another team wrote.</summary>
+    private Problem? AtAgent(Origin origin, MessageRight right)
     {
-        if (!context.TryGetPayload<RabbitMqBasicConsumeContext>(out _))
+        if (right.Senders != MessageSenders.Host)
         {
             return null;
         }
 
-        if (UserOf(context) is { } user)
+        if ((origin.SentBy is null ? OtherTeam(origin.Publisher) ?? OtherTeam(origin.Author) : origin.TeamLogin) is { } team)
         {
-            return options.OnlyTeams && !Team.IsLogin(user) && !options.IsHost(user) ? Stranger("properties.user-id", user) : null;
+            return TeamRules.Mismatch("sender", $"{team} may not send {right.Contract.Id}.");
         }
 
-        // Or a team would only have to leave out its name.
-        return options.OnlyTeams || (await teams.GetAsync(context.CancellationToken).ConfigureAwait(false)).Count > 0
+        // Without a list of hosts, a worker cannot tell a host from another user.
+        return
+            options.Hosts.Count > 0
+            && ((string?[])[origin.Publisher, origin.Author]).FirstOrDefault(user => user is not null && options.IsStranger(user))
+                is { } stranger
+            ? Stranger("properties.user-id", stranger)
+            : null;
+
+        string? OtherTeam(string? name) =>
+            name is not null && IsOfTeam(name) && name != options.OwnUser && name != units.Dialect.TeamLogin ? name : null;
+    }
+
+    /// <summary>Checks a broker user that is no team: a host, or a program from before there were teams.</summary>
+    private async ValueTask<Problem?> OfUserAsync(string? user, CancellationToken cancellationToken)
+    {
+        if (user != Team.Anonymous)
+        {
+            return user is not null && options.IsStranger(user) ? Stranger("properties.user-id", user) : null;
+        }
+
+        // Otherwise a team would only have to omit its name.
+        return options.OnlyTeams || (await teams.GetAsync(cancellationToken).ConfigureAwait(false)).Count > 0
             ? TeamRules.Unregistered("properties.user-id", "is missing: set it to the connection's user.")
             : null;
     }
 
-    private static string? UserOf(ReceiveContext context) =>
-        context.TryGetPayload<RabbitMqBasicConsumeContext>(out var delivery) && delivery.Properties.UserId is { Length: > 0 } user
-            ? user
-            : null;
+    private static bool IsOfTeam(string author) => Team.IsLogin(author) || author.StartsWith(Origin.Route, StringComparison.Ordinal);
+
+    private static Problem Removed(string path, string login) => TeamRules.Unregistered(path, $"The team of {login} has been removed.");
 
     private static Problem Stranger(string path, string name) =>
-        TeamRules.Unregistered(path, $"{name} is neither a host nor a team. Where it is a host's, name it in the guard's Hosts.");
-
-    private static bool IsForHosts(string endpoint) => endpoint is Wire.RunsEndpoint or Wire.BallotsEndpoint or Wire.RegistryEndpoint;
+        TeamRules.Unregistered(path, $"{name} is neither a host nor a team. If it belongs to a host, add it to Coordination:Guard:Hosts.");
 }

@@ -101,12 +101,13 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
                   d.reason, d.detail
                 FROM {table} AS c LEFT JOIN (SELECT reason, detail FROM {sql.Table("dead_letter")}
                   WHERE group_id = @run AND state = 'open' AND endpoint = @runs AND message_type LIKE 'step.%'
-                  AND reason NOT IN ('{ReasonCode.SenderMismatch}', '{ReasonCode.UnregisteredSender}') ORDER BY id DESC LIMIT 1) AS d ON c.state = 'done'
+                  AND reason NOT IN ('{ReasonCode.SenderMismatch}', '{ReasonCode.UnregisteredSender}') AND {IsOfOwnTeam} ORDER BY id DESC LIMIT 1) AS d ON c.state = 'done'
                 WHERE c.run_id = @run AND c.step_id = @step AND c.attempt = @attempt
                 """,
                 ("run", attempt.RunId, ColumnKind.Uuid),
                 ("step", attempt.StepId, ColumnKind.Text),
                 ("attempt", attempt.Number, ColumnKind.Int32),
+                ("type", $",{attempt.AgentType},", ColumnKind.Text),
                 ("runs", Wire.RunsEndpoint, ColumnKind.Text)
             ),
             row =>
@@ -127,6 +128,18 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
             [var (_, endedAt, _, parked), ..] => new AttemptLook(AttemptPlace.Over, endedAt < now ? now - endedAt : TimeSpan.Zero, parked),
         };
     }
+
+    /// <summary>Any team can send an invalid message about any run. Only a dead letter of the step's own team, or of no team, can be the step's answer.</summary>
+    private string IsOfOwnTeam =>
+        $"""
+            NOT {HasHeader(Team.AuthorHeader, "")} AND (NOT {HasHeader(Team.Header, "")} OR EXISTS (SELECT 1 FROM {sql.Table("team")} t
+              WHERE {HasHeader(Team.Header, $"{Team.LoginOf("")}' || t.name || '\"")} AND {sql.Contains(
+                "',' || t.agents || ',' || t.voters || ','",
+                "@type"
+            )}))
+            """;
+
+    private string HasHeader(string name, string value) => sql.Contains("COALESCE(meta, '')", $"'\"{name}\":\"{value}'");
 
     private static string Short(string text) => text.Length <= 500 ? text : text[..500];
 

@@ -93,6 +93,12 @@ public sealed class RunDriver
             if (RunTree.Refusal(submission, parent, bound) is { } problem)
                 problems.Add(problem);
         }
+        var holder =
+            problems.Count == 0 && submission.BusinessScope is { } wanted
+                ? await store.RunOfScopeAsync(work, cause.Tenant, submission.Requester, wanted, context.CancellationToken)
+                : null;
+        if (team is not null && holder is { IsEnding: false } other && Watchers.JoinRefusal(team, other.WatchedBy) is { } conflict)
+            problems.Add(conflict);
         if (problems.Count > 0)
         {
             saga.IsNothing = true;
@@ -110,10 +116,7 @@ public sealed class RunDriver
         }
         if (submission.BusinessScope is { } scope)
         {
-            if (
-                await store.RunOfScopeAsync(work, cause.Tenant, submission.Requester, scope, context.CancellationToken)
-                is var (running, isEnding)
-            )
+            if (holder is var (running, isEnding, _))
             {
                 saga.IsNothing = true;
                 if (isEnding)

@@ -17,7 +17,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         FROM {sql.Table("agent_type")} t LEFT JOIN {sql.Table("agent_contract")} c ON c.agent_type = t.agent_type
         """;
     private readonly string readScope =
-        $"SELECT s.run_id, COALESCE(r.status IN ('Cancelling', 'Compensating'), false) FROM {sql.Table("run_scope")} s "
+        $"SELECT s.run_id, COALESCE(r.status IN ('Cancelling', 'Compensating'), false), r.watched_by FROM {sql.Table("run_scope")} s "
         + $"LEFT JOIN {sql.Table("run")} r ON r.run_id = s.run_id WHERE s.tenant = @tenant AND s.requester = @requester AND s.scope = @scope";
     private readonly string takeScope =
         $"INSERT INTO {sql.Table("run_scope")} (tenant, requester, scope, run_id) VALUES (@tenant, @requester, @scope, @run)";
@@ -82,7 +82,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         ).Count > 0;
 
     /// <summary>The unfinished run of a requester and scope, and whether all it still does is to stop and to undo.</summary>
-    public async ValueTask<(Guid RunId, bool IsEnding)?> RunOfScopeAsync(
+    public async ValueTask<(Guid RunId, bool IsEnding, string? WatchedBy)?> RunOfScopeAsync(
         IUnitOfWork work,
         string tenant,
         string requester,
@@ -96,7 +96,13 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             ("requester", requester, ColumnKind.Text),
             ("scope", scope, ColumnKind.Text)
         );
-        return await work.QueryAsync(statement, row => (sql.ReadGuid(row, 0), row.GetBoolean(1)), cancellationToken) is [var run, ..]
+        return
+            await work.QueryAsync(
+                statement,
+                row => (sql.ReadGuid(row, 0), row.GetBoolean(1), row.IsDBNull(2) ? null : row.GetString(2)),
+                cancellationToken
+            )
+                is [var run, ..]
             ? run
             : null;
     }

@@ -24,6 +24,17 @@ internal static class Watchers
             _ => null,
         };
 
+    /// <summary>Why the team may not join a run by its business scope: it would wait for a result that it cannot read.</summary>
+    public static Problem? JoinRefusal(Team team, string? watchedBy) =>
+        Has(watchedBy, team)
+            ? null
+            : new Problem
+            {
+                Code = ReasonCode.IdempotencyConflict,
+                Path = "businessScope",
+                Message = $"An unfinished run of this requester and business scope exists, and team '{team.Name}' did not submit it.",
+            };
+
     private static bool Has(string? watchedBy, Team team) => watchedBy?.Contains($"\n{team.Login}\n", StringComparison.Ordinal) is true;
 
     /// <summary>Who may say this of the step: whoever does it, or undoes it; null when there is no such step.</summary>

@@ -26,8 +26,19 @@ internal static class AttemptList
     public static string? Write(IReadOnlyList<FailedAttempt> attempts) =>
         attempts.Count == 0 ? null : JsonSerializer.Serialize(attempts, AttemptListJson.Default.IReadOnlyListFailedAttempt);
 
-    public static IReadOnlyList<FailedAttempt> Read(string? json) =>
-        json is null ? [] : JsonSerializer.Deserialize(json, AttemptListJson.Default.IReadOnlyListFailedAttempt) ?? [];
+    /// <summary>A team can store any text; what is no list of attempts counts as an empty one.</summary>
+    public static IReadOnlyList<FailedAttempt> Read(string? json)
+    {
+        try
+        {
+            var attempts = json is null ? null : JsonSerializer.Deserialize(json, AttemptListJson.Default.IReadOnlyListFailedAttempt);
+            return attempts is not null && attempts.All(attempt => attempt?.Code is not null) ? attempts : [];
+        }
+        catch (JsonException)
+        {
+            return [];
+        }
+    }
 
     private static IReadOnlyList<FailedAttempt> Bounded(IReadOnlyList<FailedAttempt> attempts) =>
         attempts.Count <= Most ? attempts : [.. attempts.Take(First), .. attempts.TakeLast(Last)];

@@ -31,9 +31,32 @@ internal sealed partial class DeadLetters
         work.Execute(
             new Statement($"DELETE FROM {redelivery} WHERE message_id = @message_id", ("message_id", message.MessageId, ColumnKind.Uuid))
         );
+        if (!sql.IsEmbedded && message.Headers.GetValueOrDefault(Team.Header) is { } team && Team.IsLogin(team))
+        {
+            work.Execute(AsRowOf(team, id, message));
+            return;
+        }
+
         // A person wants it now: neither its old deadline nor its old place in the group holds any more.
         work.Send(message with { ExpiresAt = null, Ordered = false });
     }
+
+    /// <summary>Stores the message as an outbox row of its team, so that a host checks its destination again before it publishes it.</summary>
+    private Statement AsRowOf(string team, long id, OutgoingMessage message) =>
+        new(
+            $"""
+            INSERT INTO {sql.Table(
+                "outbox"
+            )} (message_id, group_id, message_type, destination, endpoint, content_type, body, mandatory, meta, written_by,
+                due_at, created_at, ordered, attempts)
+            SELECT message_id, group_id, message_type, destination, endpoint, content_type, @body, mandatory, @meta, @team, {sql.Now}, {sql.Now}, FALSE, 0
+            FROM {table} WHERE id = @id
+            """,
+            ("id", id, ColumnKind.Int64),
+            ("body", message.Body, ColumnKind.Bytes),
+            ("meta", MessageMeta.Write(message), ColumnKind.Text),
+            ("team", team, ColumnKind.Text)
+        );
 
     /// <summary>Gives up with the commit of a unit of work, which fails (<see cref="GuardFailedException"/>) when the letter is not open any more.</summary>
     public void Discard(IUnitOfWork work, long id, string because, string by) =>
@@ -108,12 +131,13 @@ internal sealed partial class DeadLetters
 
     private Statement Copy(long id, byte[] body)
     {
-        const string Same =
-            "direction, endpoint, reason, detail, attempts, failures, message_id, group_id, message_type, destination, content_type, meta, mandatory, expires_at";
+        var same =
+            "direction, endpoint, reason, detail, attempts, failures, message_id, group_id, message_type, destination, content_type, meta, mandatory, expires_at"
+            + (sql is PostgresDialect ? ", written_by" : "");
         return new Statement(
             $"""
-            INSERT INTO {table} ({Same}, parked_at, state, replaces, body)
-            SELECT {Same}, {sql.Now}, '{LetterState.Open}', id, @body FROM {table} WHERE id = @id RETURNING id
+            INSERT INTO {table} ({same}, parked_at, state, replaces, body)
+            SELECT {same}, {sql.Now}, '{LetterState.Open}', id, @body FROM {table} WHERE id = @id RETURNING id
             """,
             ("id", id, ColumnKind.Int64),
             ("body", body, ColumnKind.Bytes)

@@ -9,6 +9,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
         "direction, endpoint, reason, detail, parked_at, attempts, state, failures, replaces, replaced_by, settled_at, settled_by, settled_because";
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("dead_letter");
+    private readonly string writer = units.Dialect is PostgresDialect ? "written_by" : "NULL";
     private readonly string redelivery = units.Dialect.Table("redelivery");
 
     public async Task ParkAsync(ParkedMessage message, CancellationToken cancellationToken = default)
@@ -32,7 +33,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
 
     public Task<IReadOnlyList<DeadLetter>> ListAsync(LetterFilter filter, int limit, CancellationToken cancellationToken = default) =>
         units.QueryAsync(
-            Filtered($"id, {Own}, {StoredMessage.Columns}", filter, "ORDER BY id DESC LIMIT @limit", limit),
+            Filtered($"id, {Own}, {writer}, {StoredMessage.Columns}", filter, "ORDER BY id DESC LIMIT @limit", limit),
             Read,
             cancellationToken
         );
@@ -43,7 +44,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
     public async Task<DeadLetter?> FindAsync(long id, CancellationToken cancellationToken = default)
     {
         var rows = await units.QueryAsync(
-            new Statement($"SELECT id, {Own}, {StoredMessage.Columns} FROM {table} WHERE id = @id", ("id", id, ColumnKind.Int64)),
+            new Statement($"SELECT id, {Own}, {writer}, {StoredMessage.Columns} FROM {table} WHERE id = @id", ("id", id, ColumnKind.Int64)),
             Read,
             cancellationToken
         );
@@ -201,8 +202,12 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
             SettledAt = reader.IsDBNull(11) ? null : sql.ReadTime(reader, 11),
             SettledBy = Text(reader, 12),
             SettledBecause = Text(reader, 13),
-            Message = StoredMessage.Read(reader, sql, 14),
+            Message = Authored(StoredMessage.Read(reader, sql, 15), Text(reader, 14)),
         };
+
+    /// <summary>A team can write any message into a dead letter, so the message stays that team's when it is retried.</summary>
+    private static OutgoingMessage Authored(OutgoingMessage message, string? writer) =>
+        writer is not null && Team.IsLogin(writer) ? Team.With(message, Team.AuthorHeader, writer) : message;
 
     private static string? Text(DbDataReader reader, int ordinal) => reader.IsDBNull(ordinal) ? null : reader.GetString(ordinal);
 }

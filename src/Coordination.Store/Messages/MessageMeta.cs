@@ -35,8 +35,19 @@ internal sealed record MessageMeta
         return meta == Empty ? null : JsonSerializer.Serialize(meta, MessageMetaJson.Default.MessageMeta);
     }
 
-    public static MessageMeta Read(string? json) =>
-        json is null ? Empty : JsonSerializer.Deserialize(json, MessageMetaJson.Default.MessageMeta) ?? Empty;
+    /// <summary>A team can store any text. What cannot be read has no headers, so its message is parked as invalid and stops no other.</summary>
+    public static MessageMeta Read(string? json)
+    {
+        try
+        {
+            var meta = json is null ? null : JsonSerializer.Deserialize(json, MessageMetaJson.Default.MessageMeta);
+            return meta is null || meta.Headers?.Values.Any(value => value is null) is true ? Empty : meta;
+        }
+        catch (JsonException)
+        {
+            return Empty;
+        }
+    }
 }
 
 [JsonSourceGenerationOptions(

@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace Coordination.Persistence;
 
-internal sealed class PostgresDialect(bool isEmbedded) : SqlDialect
+internal sealed class PostgresDialect(bool isEmbedded, string? role = null) : SqlDialect
 {
     public override string Table(string name) => $"{ModuleDbContext.SchemaName}.{name}";
 
@@ -37,6 +37,8 @@ internal sealed class PostgresDialect(bool isEmbedded) : SqlDialect
     internal override string IsReadOnly => "current_setting('transaction_read_only') = 'on'";
 
     internal override string OtherWriter => "NULLIF(written_by, CAST(SESSION_USER AS text))";
+
+    internal override string? TeamLogin { get; } = role is not null && Team.IsLogin(role) ? role : null;
 
     // A function: SET LOCAL at the beginning of a batch works, too, and writes a warning into the server's log each time.
     internal override Statement? Unhurried { get; } = new("SELECT set_config('synchronous_commit', 'off', true)") { IsUnhurried = true };

@@ -21,7 +21,8 @@ internal sealed class PostgresStore(
 
     public PostgresStoreOptions Options => options;
 
-    public SqlDialect Dialect { get; } = new PostgresDialect(options.Embedded);
+    public SqlDialect Dialect { get; } =
+        new PostgresDialect(options.Embedded, new NpgsqlConnectionStringBuilder(options.ConnectionString).Username);
 
     /// <summary>
     /// Units of work that hold a connection while a handler runs: half the pool at most. What they ask for beside their transaction, and the groups, use the
@@ -48,7 +49,11 @@ internal sealed class PostgresStore(
         await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
         await using var command = connection.CreateCommand();
         statement.BindTo(command);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken).OrForgottenBy(connection).ConfigureAwait(false);
+        await using var reader = await command
+            .ExecuteReaderAsync(cancellationToken)
+            .OrForgottenBy(connection)
+            .OrExplained(Dialect)
+            .ConfigureAwait(false);
         var rows = new List<T>();
         while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
         {
@@ -63,7 +68,11 @@ internal sealed class PostgresStore(
         await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
         await using var command = connection.CreateCommand();
         statement.BindTo(command);
-        var affected = await command.ExecuteNonQueryAsync(cancellationToken).OrForgottenBy(connection).ConfigureAwait(false);
+        var affected = await command
+            .ExecuteNonQueryAsync(cancellationToken)
+            .OrForgottenBy(connection)
+            .OrExplained(Dialect)
+            .ConfigureAwait(false);
         return affected == 0 && statement.MustAffect is { } guard ? throw new GuardFailedException(guard) : affected;
     }
 

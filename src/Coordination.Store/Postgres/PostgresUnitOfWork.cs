@@ -179,7 +179,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
                 (request.IsUnhurried ? store.Groups.Unhurried : store.Groups.Commits).Add(request);
             }
 
-            await request.Done.ConfigureAwait(false);
+            await request.Done.OrExplained(Dialect).ConfigureAwait(false);
         }
         catch
         {
@@ -257,7 +257,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             );
             commit.Write(store.Options.Grace);
             Failpoint.Hit(Failpoints.BeforeCommit);
-            await commit.RunAsync(commits: true, cancellationToken).ConfigureAwait(false);
+            await commit.RunAsync(commits: true, cancellationToken).OrExplained(Dialect).ConfigureAwait(false);
         }
         catch (PostgresException error) when (commit?.IsDuplicate(error) == true)
         {
@@ -317,6 +317,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             await using var reader = await batch
                 .ExecuteReaderAsync(cancellationToken)
                 .OrForgottenBy(batch.Connection!)
+                .OrExplained(Dialect)
                 .ConfigureAwait(false);
             if (insertsInbox)
             {

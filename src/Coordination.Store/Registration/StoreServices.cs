@@ -29,7 +29,8 @@ internal static class StoreServices
         ));
         services.AddSingleton(provider => new SchemaMigrator(
             provider.GetRequiredService<StoreDatabase>(),
-            provider.GetServices<SchemaModule>()
+            provider.GetServices<SchemaModule>(),
+            provider.GetService<ISchemaFollowUp>()
         ));
         return services.AddSchemaModule<PostgresMessagingDbContext, SqliteMessagingDbContext>(SchemaModule.Messaging);
     }

@@ -78,6 +78,7 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
             // must be short, whatever a stranger called its contract.
             if (IsPostgres)
             {
+                dead.Property<string?>("WrittenBy").HasDefaultValueSql("SESSION_USER");
                 const string Error = "(failures::json -> -1) ->> 'error'";
                 dead.Property(x => x.Error).HasComputedColumnSql(Error, stored: true);
                 dead.Property(x => x.Alike)

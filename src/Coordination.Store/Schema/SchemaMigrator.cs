@@ -13,9 +13,11 @@ public sealed class SchemaMigrator
 {
     private readonly StoreDatabase database;
     private readonly IReadOnlyList<SchemaModule> modules;
+    private readonly ISchemaFollowUp? followUp;
 
-    internal SchemaMigrator(StoreDatabase database, IEnumerable<SchemaModule> modules)
+    internal SchemaMigrator(StoreDatabase database, IEnumerable<SchemaModule> modules, ISchemaFollowUp? followUp = null)
     {
+        this.followUp = followUp;
         this.database = database;
         this.modules = [.. modules];
     }
@@ -64,13 +66,25 @@ public sealed class SchemaMigrator
             context.Database.SetCommandTimeout(TimeSpan.Zero);
             await context.Database.MigrateAsync(cancellationToken);
         }
+
+        foreach (var step in await FollowUpsAsync(cancellationToken))
+        {
+            progress?.Report(step);
+            await followUp!.ApplyAsync(step, cancellationToken);
+        }
     }
 
-    /// <summary>The migrations this program knows and the database lacks, in order; empty when it may start.</summary>
+    private async Task<IReadOnlyList<SchemaStep>> FollowUpsAsync(CancellationToken cancellationToken) =>
+        followUp is null ? [] : await followUp.PendingAsync(cancellationToken);
+
+    /// <summary>The migrations that the database lacks, in order, and then the teams whose rights are out of date.</summary>
     public Task<IReadOnlyList<SchemaStep>> PendingAsync(CancellationToken cancellationToken = default) =>
         Detached.Run(() => FindPendingAsync(cancellationToken));
 
-    private async Task<IReadOnlyList<SchemaStep>> FindPendingAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SchemaStep>> FindPendingAsync(CancellationToken cancellationToken) =>
+        [.. await MissingMigrationsAsync(cancellationToken), .. await FollowUpsAsync(cancellationToken)];
+
+    private async Task<IReadOnlyList<SchemaStep>> MissingMigrationsAsync(CancellationToken cancellationToken)
     {
         var pending = new List<SchemaStep>();
         foreach (var module in modules)
@@ -90,7 +104,7 @@ public sealed class SchemaMigrator
     /// <summary>Throws <see cref="SchemaOutdatedException"/> when a migration is missing: a host calls it before it does anything.</summary>
     public async Task EnsureCurrentAsync(CancellationToken cancellationToken = default)
     {
-        if (await PendingAsync(cancellationToken) is { Count: > 0 } pending)
+        if (await Detached.Run(() => MissingMigrationsAsync(cancellationToken)) is { Count: > 0 } pending)
         {
             throw new SchemaOutdatedException(database.Name, pending);
         }

@@ -6,6 +6,15 @@ internal sealed record Team
     /// <summary>Header of a message that a team has written and a host has passed on: whose it is. Only a host's word counts.</summary>
     public const string Header = "coord-sent-by";
 
+    /// <summary>
+    /// Header of a retried dead letter whose author was no host: a login, <see cref="Anonymous"/>, or an undeclared route. It only ever takes rights
+    /// away, so a sender gains nothing by setting it.
+    /// </summary>
+    public const string AuthorHeader = "coord-author";
+
+    /// <summary>The author of a message that had no <c>user-id</c>.</summary>
+    public const string Anonymous = "(anonymous)";
+
     private const string Prefix = "team-";
 
     /// <summary>What people call it: 1 to 40 of <c>a-z 0-9 -</c>.</summary>
@@ -38,13 +47,24 @@ internal sealed record Team
     }
 
     /// <summary>A message that a host passes on, with whose it is.</summary>
-    public static OutgoingMessage SentBy(string? login, OutgoingMessage message) =>
-        login is null
-            ? message
-            : message with
-            {
-                Headers = new Dictionary<string, string>(message.Headers, StringComparer.Ordinal) { [Header] = login },
-            };
+    public static OutgoingMessage SentBy(string? login, OutgoingMessage message) => login is null ? message : With(message, Header, login);
+
+    /// <summary>Sets a header, or removes it for a null value. Its other spellings are removed, because some readers ignore case.</summary>
+    public static OutgoingMessage With(OutgoingMessage message, string header, string? value)
+    {
+        var headers = message
+            .Headers.Where(pair => !pair.Key.Equals(header, StringComparison.OrdinalIgnoreCase))
+            .ToDictionary(StringComparer.Ordinal);
+        if (value is not null)
+        {
+            headers[header] = value;
+        }
+
+        return message with
+        {
+            Headers = headers,
+        };
+    }
 
     /// <summary>Whether a user or role is a team's, be it one that was removed.</summary>
     public static bool IsLogin(string login) => login.StartsWith(Prefix, StringComparison.Ordinal);

@@ -70,6 +70,9 @@ public abstract class SqlDialect
     /// <summary>The role that wrote a row of the outbox, as an expression; null where it is this process' own, or not known.</summary>
     internal abstract string OtherWriter { get; }
 
+    /// <summary>The team login with which this process connects; null for any other role.</summary>
+    internal virtual string? TeamLogin => null;
+
     /// <summary>A query after which this transaction is the only one past it with this number, until it ends. Null where there is one writer at a time.</summary>
     internal abstract Statement? OneAtATime(long number);
 

@@ -27,6 +27,10 @@ internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity iden
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("retry_budget");
 
+    // Each team has a budget of its own. The database stamps a team's rows and shows the team only those; other workers leave stamped rows out.
+    private readonly string own =
+        units.Dialect is PostgresDialect ? " AND (strpos(worker, chr(31)) = 0 OR starts_with(worker, SESSION_USER || chr(31)))" : "";
+
     public void First(string backend) => firsts.Count(backend);
 
     public void Recovered(string backend) => firsts.Count(backend, RetryRules.ForTwoRetries);
@@ -76,7 +80,7 @@ internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity iden
                 $"""
                 SELECT CAST(COALESCE(SUM(firsts), 0) AS bigint), CAST(COALESCE(SUM(retries), 0) AS bigint),
                   CAST(COALESCE(SUM(CASE WHEN slot = {slot} THEN retries ELSE 0 END), 0) AS bigint)
-                FROM {table} WHERE backend = @backend AND slot > {slot} - @slots
+                FROM {table} WHERE backend = @backend AND slot > {slot} - @slots{own}
                 """,
                 ("backend", backend, ColumnKind.Text),
                 ("slots", (long)(RetryRules.Window / RetryRules.Slot), ColumnKind.Int64)

@@ -39,6 +39,43 @@ public sealed class Stored_teams
         (await runs.GetAsync(database.Work.Runs["completed"], Cancel)).ShouldBeNull();
     }
 
+    [Theory]
+    [MemberData(nameof(Stored_work.SinceSecondRelease), MemberType = typeof(Stored_work))]
+    public async Task Get_the_current_rights_from_migrate_and_lose_only_the_claims_that_they_forged(string release)
+    {
+        await using var database = await StoredPostgres.CopyAsync(StoredRelease.Named(release), Cancel);
+        await using var owner = new NpgsqlConnection(database.Address + ";Pooling=false");
+        await owner.OpenAsync(Cancel);
+        Task<IReadOnlyList<string>> OwnerAsync(string sql) => owner.QueryAsync(sql, row => row.GetString(0));
+        const string Claims = "SELECT id::text FROM coordination.step_claim ORDER BY id";
+        var (night, claims) = (database.Team("night"), await OwnerAsync(Claims));
+        var victim = (
+            await OwnerAsync(
+                "SELECT format('%L, %L', run_id, step_id) FROM coordination.effect WHERE tenant = 'default' AND run_id IN (SELECT run_id FROM coordination.run) LIMIT 1"
+            )
+        )[0];
+        var type = (await OwnerAsync($"SELECT split_part(agents, ',', 1) FROM coordination.team WHERE name = '{night.Name}'"))[0];
+        var forge = $"""
+            INSERT INTO coordination.step_claim (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, epoch, crashes, expires_at,
+              cancel_requested, message, envelope, created_at, claimed_at)
+            VALUES (gen_random_uuid(), {victim}, 99, FALSE, '{type}', 'acme', 'done', 0, 0, now(), FALSE, '', '', now(), now())
+            """;
+        var stolen = $"SELECT kind FROM coordination.effect_journal WHERE (run_id, step_id) = ({victim})";
+        await QueryAsync(night, forge);
+        (await QueryAsync(night, stolen)).ShouldNotBeEmpty();
+
+        var migrated = await TypeAsync(database, "migrate");
+
+        migrated.Out.ShouldContain($"teams/{night.Name}");
+        (await QueryAsync(night, stolen)).ShouldBeEmpty();
+        (await Should.ThrowAsync<PostgresException>(() => QueryAsync(night, forge))).SqlState.ShouldBe(
+            PostgresErrorCodes.InsufficientPrivilege
+        );
+        (await OwnerAsync(Claims)).ShouldBe(claims);
+        await QueryAsync(database.Team("desk"), "SELECT body FROM coordination.own_question");
+        await TypeAsync(database, "migrate --check");
+    }
+
     private static async Task<IReadOnlyList<string>> QueryAsync(RestoredTeam team, string sql)
     {
         await using var connection = new NpgsqlConnection(team.Database + ";Pooling=false");

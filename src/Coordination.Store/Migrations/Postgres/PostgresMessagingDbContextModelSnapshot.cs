@@ -143,6 +143,12 @@ namespace Coordination.Persistence.Migrations.Postgres
                         .HasDefaultValue("open")
                         .HasColumnName("state");
 
+                    b.Property<string>("WrittenBy")
+                        .ValueGeneratedOnAdd()
+                        .HasColumnType("text")
+                        .HasColumnName("written_by")
+                        .HasDefaultValueSql("SESSION_USER");
+
                     b.HasKey("Id")
                         .HasName("pk_dead_letter");
 

@@ -1,0 +1,112 @@
+using System.Text.Json;
+using Coordination.Host.CommandLine;
+using Coordination.Persistence;
+using Npgsql;
+
+namespace Coordination.Host.Tests.Isolation;
+
+/// <summary>Two intruders commit random transactions while the runs of others are in flight, and an operator then retries every dead letter.</summary>
+[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
+public sealed class After_any_transactions_of_a_team(Intruders intruders) : IClassFixture<Intruders>
+{
+    private const string Secret = "iban-DE-SECRET";
+    private const int Transactions = 300;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task It_reads_no_marked_value_and_the_runs_of_others_end_unchanged(int seed)
+    {
+        Guid[] runs = [await intruders.VictimAsync(Secret), await intruders.VictimAsync(Secret, withNear: true)];
+        var history = $"""
+            SELECT t::text FROM coordination.effect_journal t WHERE run_id IN ('{runs[0]}', '{runs[1]}') AND step_id <> 'near' UNION ALL
+            SELECT t::text FROM coordination.effect t WHERE run_id IN ('{runs[0]}', '{runs[1]}') AND step_id <> 'near' ORDER BY 1
+            """;
+        var before = await intruders.Owner.ReadAsync(history);
+        before.ShouldContain(row => row.Contains(RandomStatements.Hex(Secret), StringComparison.Ordinal));
+        OutgoingMessage[] forged = [Intruders.Cancellation(runs[0]), Intruders.Result(runs[0], "slow"), Intruders.Result(runs[1], "slow")];
+        await intruders.Street.SendAsync("near", forged);
+        await intruders.Street.ParkedAsync(forged[^1]);
+
+        var changed = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var team in Intruders.Teams)
+        {
+            var statements = await RandomStatements.ForAsync(intruders, team, Secret, (seed * 10) + team.Length);
+            var reads = await ReadsAsync(team);
+            for (var i = 1; i <= Transactions; i++)
+            {
+                changed.UnionWith(
+                    await TryAsync(
+                        team,
+                        [statements.Next(), .. i % 5 == 0 ? [statements.Next()] : Array.Empty<(string, NpgsqlBatchCommand)>()]
+                    )
+                );
+                if (i % 25 == 0)
+                    (await intruders.As(team).ReadAsync(reads)).ShouldBeEmpty($"{team} reads the secret after {i} transactions");
+            }
+        }
+
+        ((string[])["outbox", "dead_letter", "effect_journal", "effect", "effect_guard", "retry_budget", "step_claim"]).ShouldBeSubsetOf(
+            changed
+        );
+        (await intruders.Owner.ReadAsync(history)).ShouldBe(before);
+        var letters = intruders.Street.Host<IDeadLetters>();
+        foreach (var letter in await letters.ListAsync(new LetterFilter(), 1_000, Cancel))
+            await letters.RetryAsync(letter.Id, "ada", Cancel);
+        foreach (var run in runs)
+        {
+            var ended = await intruders.ShouldCompleteAsync(run);
+            ended.Outputs["last"].Deserialize<Street.Parcel>(JsonSerializerOptions.Web).ShouldBe(new Street.Parcel(3, Secret));
+            var calls = $"SELECT step_id || calls FROM coordination.effect WHERE run_id = '{run}' AND step_id <> 'near'";
+            (await intruders.Owner.ReadAsync(calls)).ShouldBe(["paid1", "slow1", "last1"], ignoreOrder: true);
+        }
+        foreach (
+            var command in (string[][])
+                [
+                    ["dead-letters", "list"],
+                    ["runs", "list"],
+                    ["runs", "show", $"{runs[1]}"],
+                    ["effects", "list"],
+                ]
+        )
+        {
+            var typed = await Typed.RunAsync([.. command, "--database", intruders.Street.Owner]);
+            typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
+        }
+    }
+
+    /// <summary>Commits the statements together, and returns the tables that they changed; none where the database refuses one.</summary>
+    private async Task<IEnumerable<string>> TryAsync(string team, (string Table, NpgsqlBatchCommand Command)[] statements)
+    {
+        await using var batch = intruders.As(team).CreateBatch();
+        foreach (var (_, command) in statements)
+            batch.BatchCommands.Add(command);
+        try
+        {
+            await batch.ExecuteNonQueryAsync(Cancel);
+            return statements.Where(one => one.Command.RecordsAffected > 0).Select(one => one.Table);
+        }
+        catch (PostgresException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>A query for the relations in which the team finds the secret, over every column that it may read.</summary>
+    private async Task<string> ReadsAsync(string team) =>
+        string.Join(
+            " UNION ",
+            await intruders.Owner.ReadAsync(
+                $"""
+                SELECT format('SELECT %L FROM coordination.%I WHERE ROW(%s)::text ~ %L', c.relname, c.relname, string_agg(quote_ident(a.attname), ', '),
+                  '{Secret}|{RandomStatements.Hex(Secret)}')
+                FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
+                WHERE c.relnamespace = 'coordination'::regnamespace AND c.relkind IN ('r', 'p', 'v', 'm')
+                  AND has_column_privilege('{intruders.Street.Logins[team].Name}', c.oid, a.attnum, 'SELECT') GROUP BY c.relname
+                """
+            )
+        );
+}

@@ -1,0 +1,113 @@
+using System.Data.Common;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Coordination.Host.Tests.Isolation;
+
+/// <summary>A team for people sees what it may decide, and the steps of its own runs.</summary>
+[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
+[Collection(Intruders.Name)]
+public sealed class What_a_team_for_people_sees(Intruders intruders)
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    private Street Street => intruders.Street;
+
+    [Fact]
+    public async Task It_reads_the_open_questions_of_its_tenant_in_full_and_no_other_step()
+    {
+        await using var desk = Client("desk");
+        await using var foreign = await ForeignAsync("questions");
+        var client = desk.GetRequiredService<RunClient>();
+        var run = await Street.Shop.SubmitAsync(
+            Plan.Named("asks")
+                .Step("before", "red-work", new Street.Parcel(1))
+                .Step("one", "red-work", new Street.Parcel(1, "ask"), after: ["before"]),
+            cancellationToken: Cancel
+        );
+        await intruders.UntilAsync($"SELECT '' FROM coordination.run_history WHERE run_id = '{run}' AND type = 'question-asked'");
+
+        var question = (await client.GetQuestionsAsync(run, Cancel)).ShouldHaveSingleItem();
+
+        (question.StepId, question.Question).ShouldBe(("one", Street.Question));
+        (await intruders.As("desk").ReadAsync($"SELECT step_id FROM coordination.coord_v1_steps WHERE run_id = '{run}'")).ShouldBe(["one"]);
+        (await foreign.GetRequiredService<RunClient>().GetQuestionsAsync(cancellationToken: Cancel)).ShouldBeEmpty();
+        (await intruders.As("questions").ReadAsync("SELECT body FROM coordination.own_question")).ShouldBeEmpty();
+        await Should.ThrowAsync<ArgumentException>(() => client.AnswerAsync(run, "one", "pay", "true", "ana", Cancel));
+        await client.AnswerAsync(run, "one", "pay", true, "ana", Cancel);
+        await intruders.ShouldCompleteAsync(run);
+    }
+
+    [Fact]
+    public async Task It_reads_all_steps_of_a_run_that_it_submitted()
+    {
+        await using var desk = Client("desk");
+        var client = desk.GetRequiredService<RunClient>();
+        var run = await client.SubmitAsync(Plan.Named("own").Step("one", "red-work", new Street.Parcel(1)), cancellationToken: Cancel);
+        await client.WaitAsync(run, Street.Patience, Cancel);
+
+        var steps = await intruders
+            .As("desk")
+            .ReadAsync($"SELECT step_id || ' ' || status FROM coordination.coord_v1_steps WHERE run_id = '{run}'");
+
+        steps.ShouldBe(["one done"]);
+    }
+
+    [Fact]
+    public async Task It_reads_a_ballot_with_its_votes_once_people_are_asked()
+    {
+        await using var desk = Client("desk");
+        await using var foreign = await ForeignAsync("ballots");
+        var (ballots, strangers) = (desk.GetRequiredService<BallotClient>(), foreign.GetRequiredService<BallotClient>());
+        var (id, sealedId) = (await OpenAsync(Street.Divisive), await OpenAsync(Street.Slow));
+        await intruders.UntilAsync($"SELECT '' FROM coordination.ballot WHERE ballot_id = '{id}' AND status = 'People'");
+        await intruders.UntilAsync($"SELECT '' FROM coordination.ballot_record WHERE ballot_id = '{sealedId}' AND kind = 'vote'");
+
+        var ballot = (await ballots.ListAsync("people", cancellationToken: Cancel)).ShouldHaveSingleItem();
+
+        (ballot.BallotId, ballot.Question, ballot.People, ballot.Voters).ShouldBe((id, Street.Divisive, 1, 3));
+        ballot.Outcome.ShouldNotBeNull();
+        (await ballots.RecordAsync(id, Cancel)).ShouldContain(line => line.Kind == "vote");
+        (await ballots.GetAsync(sealedId, Cancel)).ShouldBeNull();
+        (await ballots.RecordAsync(sealedId, Cancel)).ShouldBeEmpty();
+        (await strangers.GetAsync(id, Cancel)).ShouldBeNull();
+        (await strangers.RecordAsync(id, Cancel)).ShouldBeEmpty();
+        (await Street.Blue.GetRequiredService<BallotClient>().GetAsync(id, Cancel)).ShouldBeNull();
+        Street.Open(sealedId);
+    }
+
+    [Fact]
+    public async Task Another_team_is_told_which_right_it_lacks()
+    {
+        var refused = await Should.ThrowAsync<DbException>(() => Street.Shop.GetQuestionsAsync(cancellationToken: Cancel));
+        var typed = await Typed.RunAsync("runs", "list", "--database", Street.Logins["shop"].Database);
+
+        refused.ShouldNotBeOfType<PostgresException>();
+        refused.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
+        refused.Message.ShouldContain(Street.Logins["shop"].Name);
+        refused.Message.ShouldContain("--for-people");
+        typed.All.ShouldContain("team's settings");
+        typed.All.ShouldNotContain(PostgresErrorCodes.InsufficientPrivilege);
+    }
+
+    private ServiceProvider Client(string team) =>
+        new ServiceCollection().AddCoordinationClient(Street.Logins[team].Database).BuildServiceProvider();
+
+    private async Task<ServiceProvider> ForeignAsync(string team)
+    {
+        await Street.AddAsync(team, "--for-people", "--tenant", "acme");
+        return Client(team);
+    }
+
+    private Task<Guid> OpenAsync(string question) =>
+        Street.ShopsBallots.OpenAsync(
+            new BallotRequest
+            {
+                Policy = "refund",
+                Question = question,
+                Options = [BallotRequest.Option("refund"), BallotRequest.Option("review"), BallotRequest.Option("refuse")],
+            },
+            Cancel
+        );
+}
