@@ -26,7 +26,7 @@ public sealed class When_settings_are_read : IDisposable
     [InlineData("host --broker amqp://x --database Host=x --urls 8080", "Coordination:Urls (--urls) holds \"8080\"", "http://")]
     [InlineData(
         "host --broker amqp://x --database Host=x",
-        "Coordination:Outbox:Lease is \"soon\": it must be a time",
+        "Coordination:Outbox:Lease is \"soon\": it must be a duration",
         "Coordination:Runs:MaxSteps is \"many\": it must be a whole number",
         "Coordination__Outbox__Lease=soon;Coordination__Runs__MaxSteps=many"
     )]

@@ -326,10 +326,10 @@ public sealed class When_teams_are_apart(Street street)
     }
 
     [Theory]
-    [InlineData("Red", "", "is no name for a team")]
-    [InlineData("green", "--agents red-work", "is of team")]
-    [InlineData("green", "--agents a --for-people", "is never a person's word")]
-    [InlineData("green", "--agents x'y", "is no agent type")]
+    [InlineData("Red", "", "is not a valid team name")]
+    [InlineData("green", "--agents red-work", "already belongs to team")]
+    [InlineData("green", "--agents a --for-people", "cannot have agents or voters")]
+    [InlineData("green", "--agents x'y", "is not a valid agent type")]
     public async Task What_cannot_be_a_team_is_refused_with_the_reason(string name, string more, string because)
     {
         var typed = await Typed.RunAsync([

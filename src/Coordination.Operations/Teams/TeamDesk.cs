@@ -17,17 +17,17 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
     public static IEnumerable<string> Faults(Team team, IReadOnlyList<Team> others)
     {
         if (!TeamName().IsMatch(team.Name))
-            yield return $"'{team.Name}' is no name for a team: 1 to 40 of a-z 0-9 -, and not - first.";
+            yield return $"'{team.Name}' is not a valid team name: use 1 to 40 of a-z 0-9 -, and do not begin with -.";
         foreach (var type in team.Types.Where(type => !AgentType().IsMatch(type)))
-            yield return $"'{type}' is no agent type: 1 to 64 of a-z 0-9 -.";
+            yield return $"'{type}' is not a valid agent type: use 1 to 64 of a-z 0-9 -.";
         if (!Tenant().IsMatch(team.Tenant))
             yield return $"'{team.Tenant}' is not a valid tenant: use 1 to 64 of a-z 0-9 -.";
         if (team.ForPeople && team.Types.Any())
-            yield return "A team that speaks for people has no agents and no voters: what an agent says is never a person's word.";
+            yield return "A team for people cannot have agents or voters, because an agent could then answer as a person.";
         foreach (var other in others.Where(other => other.Name != team.Name))
         {
             foreach (var type in other.Types.Intersect(team.Types, StringComparer.Ordinal))
-                yield return $"'{type}' is of team '{other.Name}'.";
+                yield return $"'{type}' already belongs to team '{other.Name}'.";
         }
     }
 

@@ -12,6 +12,8 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
     private const string Secret = "iban-DE-SECRET";
     private const int Transactions = 300;
 
+    private static readonly string[] Writable = ["outbox", "dead_letter", "effect_journal", "effect", "effect_guard", "retry_budget", "step_claim"];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -36,7 +38,8 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         {
             var statements = await RandomStatements.ForAsync(intruders, team, Secret, (seed * 10) + team.Length);
             var reads = await ReadsAsync(team);
-            for (var i = 1; i <= Transactions; i++)
+            // The ids differ between runs, so a seed does not fix which statements the database accepts.
+            for (var i = 1; i <= Transactions || (i <= 5 * Transactions && !changed.IsSupersetOf(Writable)); i++)
             {
                 changed.UnionWith(
                     await TryAsync(
@@ -49,9 +52,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
             }
         }
 
-        ((string[])["outbox", "dead_letter", "effect_journal", "effect", "effect_guard", "retry_budget", "step_claim"]).ShouldBeSubsetOf(
-            changed
-        );
+        Writable.ShouldBeSubsetOf(changed);
         (await intruders.Owner.ReadAsync(history)).ShouldBe(before);
         var letters = intruders.Street.Host<IDeadLetters>();
         foreach (var letter in await letters.ListAsync(new LetterFilter(), 1_000, Cancel))
