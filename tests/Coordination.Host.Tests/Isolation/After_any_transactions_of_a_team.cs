@@ -12,7 +12,16 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
     private const string Secret = "iban-DE-SECRET";
     private const int Transactions = 300;
 
-    private static readonly string[] Writable = ["outbox", "dead_letter", "effect_journal", "effect", "effect_guard", "retry_budget", "step_claim"];
+    private static readonly string[] Writable =
+    [
+        "outbox",
+        "dead_letter",
+        "effect_journal",
+        "effect",
+        "effect_guard",
+        "retry_budget",
+        "step_claim",
+    ];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
