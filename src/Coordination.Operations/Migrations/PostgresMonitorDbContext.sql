@@ -354,6 +354,9 @@ BEGIN
     RETURN NULL;
 END $$;
 
+-- Triggers fire without this privilege. With it, a team could attach the function to a temporary table and ask about other teams.
+REVOKE EXECUTE ON FUNCTION coordination.confine_to_own_runs FROM PUBLIC;
+
 CREATE TRIGGER outbox_of_team BEFORE INSERT ON coordination.outbox FOR EACH ROW
     WHEN (NEW.written_by LIKE 'team-%' AND NEW.group_id IS NOT NULL) EXECUTE FUNCTION coordination.confine_to_own_runs();
 

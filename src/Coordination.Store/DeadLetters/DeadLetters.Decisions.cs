@@ -133,7 +133,7 @@ internal sealed partial class DeadLetters
     {
         var same =
             "direction, endpoint, reason, detail, attempts, failures, message_id, group_id, message_type, destination, content_type, meta, mandatory, expires_at"
-            + (sql is PostgresDialect ? ", written_by" : "");
+            + (sql.HasRoles ? ", written_by" : "");
         return new Statement(
             $"""
             INSERT INTO {table} ({same}, parked_at, state, replaces, body)

@@ -9,7 +9,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
         "direction, endpoint, reason, detail, parked_at, attempts, state, failures, replaces, replaced_by, settled_at, settled_by, settled_because";
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("dead_letter");
-    private readonly string writer = units.Dialect is PostgresDialect ? "written_by" : "NULL";
+    private readonly string writer = units.Dialect.HasRoles ? "written_by" : "NULL";
     private readonly string redelivery = units.Dialect.Table("redelivery");
 
     public async Task ParkAsync(ParkedMessage message, CancellationToken cancellationToken = default)

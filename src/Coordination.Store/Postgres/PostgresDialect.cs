@@ -38,6 +38,8 @@ internal sealed class PostgresDialect(bool isEmbedded, string? role = null) : Sq
 
     internal override string OtherWriter => "NULLIF(written_by, CAST(SESSION_USER AS text))";
 
+    internal override bool HasRoles => true;
+
     internal override string? TeamLogin { get; } = role is not null && Team.IsLogin(role) ? role : null;
 
     // A function: SET LOCAL at the beginning of a batch works, too, and writes a warning into the server's log each time.

@@ -70,6 +70,9 @@ public abstract class SqlDialect
     /// <summary>The role that wrote a row of the outbox, as an expression; null where it is this process' own, or not known.</summary>
     internal abstract string OtherWriter { get; }
 
+    /// <summary>Whether the database has roles, and records which of them wrote a row.</summary>
+    internal virtual bool HasRoles => false;
+
     /// <summary>The team login with which this process connects; null for any other role.</summary>
     internal virtual string? TeamLogin => null;
 

@@ -28,8 +28,9 @@ internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity iden
     private readonly string table = units.Dialect.Table("retry_budget");
 
     // Each team has a budget of its own. The database stamps a team's rows and shows the team only those; other workers leave stamped rows out.
-    private readonly string own =
-        units.Dialect is PostgresDialect ? " AND (strpos(worker, chr(31)) = 0 OR starts_with(worker, SESSION_USER || chr(31)))" : "";
+    private readonly string own = units.Dialect.HasRoles
+        ? " AND (strpos(worker, chr(31)) = 0 OR starts_with(worker, SESSION_USER || chr(31)))"
+        : "";
 
     public void First(string backend) => firsts.Count(backend);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
+using Coordination.Testing;
 using Npgsql;
 
 namespace Coordination.Host.Tests.Isolation;
@@ -22,6 +23,20 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         "retry_budget",
         "step_claim",
     ];
+
+    private static readonly string[] Pages =
+    [
+        "overview",
+        "decisions",
+        "effects",
+        "timers",
+        "dead-letters",
+        "dead-letters/groups",
+        "agents",
+        "figures/agents",
+        "stops",
+    ];
+    private static readonly string[] RunPages = ["", "/events", "/timeline", "/messages", "/graph", "/journal", "/waits", "/effects"];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -85,6 +100,46 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         {
             var typed = await Typed.RunAsync([.. command, "--database", intruders.Street.Owner]);
             typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
+        }
+        (await BrokenPagesAsync(runs[1])).ShouldBeEmpty();
+    }
+
+    /// <summary>The monitor's pages that fail: those about the installation, and those about a run in which an intruder has a step.</summary>
+    private async Task<IReadOnlyList<string>> BrokenPagesAsync(Guid run)
+    {
+        var url = $"http://127.0.0.1:{FreePort.Next()}";
+        using var stop = new CancellationTokenSource();
+        var monitor = Task.Run(
+            () =>
+                Typed.RunAsync(
+                    new() { ["DOTNET_ENVIRONMENT"] = "Development" },
+                    ["monitor", "--urls", url, "--database", intruders.Street.Owner],
+                    cancellationToken: stop.Token
+                ),
+            Cancel
+        );
+        using var client = new HttpClient { BaseAddress = new Uri($"{url}/coordination/api/v1/") };
+        try
+        {
+            await Eventually.Until(
+                async () => (await client.GetStringAsync("runs?limit=50", Cancel)).Contains($"{run}", StringComparison.Ordinal),
+                TimeSpan.FromSeconds(30),
+                "the monitor to list the run",
+                Cancel
+            );
+            var broken = new List<string>();
+            foreach (var page in Pages.Concat(RunPages.Select(page => $"runs/{run}{page}")))
+            {
+                using var response = await client.GetAsync(page, Cancel);
+                if (!response.IsSuccessStatusCode)
+                    broken.Add($"{page}: {response.StatusCode}");
+            }
+            return broken;
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await monitor;
         }
     }
 
