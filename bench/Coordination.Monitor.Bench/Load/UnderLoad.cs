@@ -37,7 +37,6 @@ internal sealed class UnderLoad(Figures figures, TextWriter progress, int rounds
             most = (await warm.WindowAsync(window)).PerSecond;
         }
         var table = new MarkdownTable(
-            "load",
             "monitor",
             "windows>",
             "runs/s>",
@@ -49,19 +48,18 @@ internal sealed class UnderLoad(Figures figures, TextWriter progress, int rounds
             "machine busy, %>"
         );
         List<Restart> live = [];
-        foreach (var (name, rate) in new (string, double?)[] { ("half of what it can", Math.Round(most / 2)), ("all it can", null) })
+        // Below saturation: on full processors any second process takes its share from the runs.
+        const string Load = "half of the maximum rate";
+        var ended = States.ToDictionary(state => state, _ => new List<Ended>(), StringComparer.Ordinal);
+        await using (var lanes = new Lanes(backbone, InFlight, Math.Round(most / 2)))
         {
-            var ended = States.ToDictionary(state => state, _ => new List<Ended>(), StringComparer.Ordinal);
-            await using (var lanes = new Lanes(backbone, InFlight, rate))
-            {
-                await lanes.WindowAsync(window / 2);
-                for (var round = 0; round < rounds; round++)
-                    live.Add(await RoundAsync(lanes, monitor, viewers, page, ended, $"{name}, round {round + 1}/{rounds}"));
-            }
-            foreach (var state in States)
-                table.Add([name, state, .. Row(ended[state])]);
-            Compare(name, ended);
+            await lanes.WindowAsync(window / 2);
+            for (var round = 0; round < rounds; round++)
+                live.Add(await RoundAsync(lanes, monitor, viewers, page, ended, $"round {round + 1}/{rounds}"));
         }
+        foreach (var state in States)
+            table.Add([state, .. Row(ended[state])]);
+        Compare(Load, ended);
         figures.AtMost(
             $"killed and started under load: from its first answer until the open page is live, no reload (worst of {live.Count})",
             live.Max(one => one.Live),
