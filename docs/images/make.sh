@@ -42,5 +42,5 @@ shot() {
 }
 
 shot overview.png "" 760
-shot run.png "runs/$(id 'runs?q=status:failed&limit=1' runId)" 720
+shot run.png "runs/$(id 'runs?q=status:failed&limit=1' runId)" 800
 shot ballot.png "consensus/$(id 'ballots?status=people&limit=1' ballotId)" 1000

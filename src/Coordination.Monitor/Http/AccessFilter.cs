@@ -13,21 +13,21 @@ internal sealed class AccessFilter(Admission admission, AuditTrail audit) : IEnd
                 Refusal.Of(
                     HttpStatusCode.Forbidden,
                     "LOCAL_ONLY",
-                    "This monitor serves its own machine only",
+                    "This monitor accepts only local requests",
                     "No authorization policy is set."
                 )
             );
         if (SameSite.Fault(http.Request) is { } fault)
         {
             await RefusedAsync(http, viewer, fault);
-            return new RefusalAnswer(Refusal.Of(HttpStatusCode.Forbidden, "OTHER_SITE", "The request is not of this site", fault));
+            return new RefusalAnswer(Refusal.Of(HttpStatusCode.Forbidden, "OTHER_SITE", "Cross-site requests are refused", fault));
         }
         var needed = http.GetEndpoint()?.Metadata.GetMetadata<RoleRequirement>() ?? RoleRequirement.Default;
         if (viewer.Is(needed.Role))
         {
             if (TenantWall.Closed(http, viewer) is not { } closed)
                 return await next(context);
-            await RefusedAsync(http, viewer, "is kept to other tenants");
+            await RefusedAsync(http, viewer, "is restricted to other tenants");
             return new RefusalAnswer(closed);
         }
         await RefusedAsync(http, viewer, $"lacks the role {MonitorRoles.NameOf(needed.Role)}");

@@ -17,8 +17,8 @@ internal sealed class Admission(MonitorOptions options, IHostEnvironment environ
         if (IsLocal && !environment.IsDevelopment())
         {
             throw new InvalidOperationException(
-                $"The monitor has no authorization policy and the environment is {environment.EnvironmentName}. Name one: AddCoordinationMonitor(monitor => monitor.Policy = \"...\"), "
-                    + "or call monitor.AllowAnonymous() when something before it authenticates."
+                $"The monitor has no authorization policy and the environment is {environment.EnvironmentName}. Set one with AddCoordinationMonitor(monitor => monitor.Policy = \"...\"), "
+                    + "or call monitor.AllowAnonymous() if a proxy in front of it authenticates users."
             );
         }
     }

@@ -17,7 +17,7 @@ internal static class AgentEndpoints
             "/agents/{type}/left",
             async (string type, AgentTypeReads types, CancellationToken ct) =>
                 PlainText.Fault(type) is { } fault
-                    ? throw Refusal.BadRequest("There is no such type", new BodyProblem("CONTROL_CHARACTER", "type", fault))
+                    ? throw Refusal.BadRequest("The agent type is invalid", new BodyProblem("CONTROL_CHARACTER", "type", fault))
                     : Answer.Of(await types.LeftAsync(type, ct))
         );
     }

@@ -18,7 +18,7 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
                 ? new RefusalAnswer(
                     Refusal.BadRequest(
                         "The request cannot be read",
-                        new BodyProblem("BAD_PARAMETER", "", "A parameter of the address is not of its kind (a number, an id, a time).")
+                        new BodyProblem("BAD_PARAMETER", "", "A URL parameter is not a valid number, id or time.")
                     )
                 )
                 : answer;
@@ -43,7 +43,7 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
                     HttpStatusCode.ServiceUnavailable,
                     "READ_TOO_SLOW",
                     "The database did not answer in time",
-                    "The read was given up so that running work is not held up. Narrow the query, or try again."
+                    "The query was cancelled so that it does not delay running work. Narrow the query, or try again."
                 )
             );
         }
@@ -53,8 +53,8 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
             // A value the database does not take: a NUL, a number or a time that is too large.
             return new RefusalAnswer(
                 Refusal.BadRequest(
-                    "The request has a value that cannot be",
-                    new BodyProblem("BAD_VALUE", "", "A text with a NUL, or a number or a time beyond what can be stored.")
+                    "The request has an invalid value",
+                    new BodyProblem("BAD_VALUE", "", "A string contains a NUL character, or a number or time is out of range.")
                 )
             );
         }
@@ -66,8 +66,8 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
                 Refusal.Of(
                     HttpStatusCode.ServiceUnavailable,
                     "DATABASE_AWAY",
-                    "The database does not answer",
-                    "What is shown may be old. The log has the error under this trace."
+                    "The database is unavailable",
+                    "The data shown may be stale. The log has the error under this trace id."
                 )
             );
         }
@@ -78,8 +78,8 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
                 Refusal.Of(
                     HttpStatusCode.InternalServerError,
                     "BROKEN",
-                    "The monitor could not answer this",
-                    "It is a fault of the monitor. The log has the error under this trace."
+                    "The monitor could not handle the request",
+                    "This is an internal error. The log has it under this trace id."
                 )
             );
         }
@@ -89,12 +89,12 @@ internal sealed partial class FaultFilter(ILogger<FaultFilter> log) : IEndpointF
     private static bool IsTooSlow(Exception exception) =>
         exception is PostgresException { SqlState: "57014" } or NpgsqlException { InnerException: TimeoutException };
 
-    [LoggerMessage(7101, LogLevel.Warning, "A read for {Path} took too long and was given up")]
+    [LoggerMessage(7101, LogLevel.Warning, "A query for {Path} timed out")]
     private static partial void ReadTooSlow(ILogger logger, string path, Exception exception);
 
-    [LoggerMessage(7103, LogLevel.Error, "A request for {Path} broke")]
+    [LoggerMessage(7103, LogLevel.Error, "A request for {Path} failed with an unexpected error")]
     private static partial void Broke(ILogger logger, string path, Exception exception);
 
-    [LoggerMessage(7102, LogLevel.Error, "A read for {Path} failed")]
+    [LoggerMessage(7102, LogLevel.Error, "A query for {Path} failed")]
     private static partial void ReadFailed(ILogger logger, string path, Exception exception);
 }

@@ -32,7 +32,7 @@ internal static class JsonBody
         {
             throw Refusal.BadRequest(
                 "The request cannot be read",
-                new BodyProblem("BAD_JSON", "$", "A text is no Unicode: it has half of a surrogate pair.")
+                new BodyProblem("BAD_JSON", "$", "A string is not valid Unicode: it has an unpaired surrogate.")
             );
         }
         catch (JsonException broken)

@@ -42,7 +42,7 @@ internal static class LiveEndpoints
                     HttpStatusCode.ServiceUnavailable,
                     "TOO_MANY_LISTENERS",
                     "Too many live connections",
-                    $"There may be {options.LiveConnections} (MonitorOptions.LiveConnections), a fifth of them for one viewer. The page works without one; it is read again by hand."
+                    $"The limit is {options.LiveConnections} (MonitorOptions.LiveConnections), and one user may hold a fifth of them. The page works without live updates if you reload it."
                 )
             );
         }

@@ -82,7 +82,7 @@ internal sealed class LiveTopics
     {
         var names = (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (names.Length > Most)
-            throw Refusal.BadRequest("Too many topics", new BodyProblem("BAD_TOPIC", "topics", $"{Most} topics at most."));
+            throw Refusal.BadRequest("Too many topics", new BodyProblem("BAD_TOPIC", "topics", $"The limit is {Most} topics."));
         if (names.FirstOrDefault(name => !Exists(name)) is { } unknown)
         {
             throw Refusal.BadRequest(
@@ -90,7 +90,7 @@ internal sealed class LiveTopics
                 new BodyProblem(
                     "BAD_TOPIC",
                     "topics",
-                    $"'{unknown}': there are {string.Join(", ", Whole)}, and run:, ballot:, operation: with an id."
+                    $"'{unknown}' is unknown. The topics are {string.Join(", ", Whole)}, and run:, ballot:, operation: with an id."
                 )
             );
         }

@@ -200,6 +200,6 @@ internal sealed partial class LiveWatch(
         feed.Publish(LiveTopics.Pulse, new Pulse(now, lag, await nav.GetAsync(cancellationToken)));
     }
 
-    [LoggerMessage(7205, LogLevel.Warning, "Live changes could not be looked for; trying again")]
+    [LoggerMessage(7205, LogLevel.Warning, "Polling for live updates failed; retrying")]
     private partial void LogFailed(Exception error);
 }

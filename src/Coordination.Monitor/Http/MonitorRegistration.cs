@@ -14,7 +14,7 @@ public static class MonitorRegistration
     public static IServiceCollection AddCoordinationMonitor(this IServiceCollection services, Action<MonitorOptions>? configure = null)
     {
         if (services.Any(service => service.ServiceType == typeof(Admission)))
-            throw new InvalidOperationException("The monitor was added before.");
+            throw new InvalidOperationException("The monitor is already registered.");
         var options = new MonitorOptions();
         configure?.Invoke(options);
         if (options.Faults().FirstOrDefault() is { } fault)

@@ -87,7 +87,10 @@ internal static class QueryEndpoints
         {
             null or "csv" => false,
             "json" => true,
-            _ => throw Refusal.BadRequest("There is no such format", new BodyProblem("BAD_FORMAT", "format", "There are csv and json.")),
+            _ => throw Refusal.BadRequest(
+                "There is no such format",
+                new BodyProblem("BAD_FORMAT", "format", "The formats are csv and json.")
+            ),
         };
         var query = QueryText.Parse(q);
         // A file is taken for what was asked: half a query would give another one.

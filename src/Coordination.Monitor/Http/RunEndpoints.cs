@@ -74,7 +74,7 @@ internal static class RunEndpoints
                 var file = await page.FileAsync(id, stop);
                 return Answer.Of(
                     RunChange.Of(file, seq ?? file.LastSeq)
-                        ?? throw Refusal.NotFound($"The run has no entry {seq}: its last is {file.LastSeq}.")
+                        ?? throw Refusal.NotFound($"The run has no event {seq}. Its last event is {file.LastSeq}.")
                 );
             }
         );
@@ -170,7 +170,8 @@ internal static class RunEndpoints
             "/resolve",
             async (Guid? message, Guid? correlation, string? trace, RunResolve resolve, CancellationToken stop) =>
                 Answer.Of(
-                    await resolve.FindAsync(message, correlation, trace, stop) ?? throw Refusal.NotFound("Nothing is known by this id.")
+                    await resolve.FindAsync(message, correlation, trace, stop)
+                        ?? throw Refusal.NotFound("No run, message or trace has this id.")
                 )
         );
     }
@@ -198,7 +199,13 @@ internal static class RunEndpoints
             file.Run.TransactionId,
             file.Joined is null ? null : file.Run.RunId,
             RunStory.Of(
-                told,
+                // History entries have the time of their commit, which can be seconds after the end that the page shows.
+                isPast || told.EndedAt is null
+                    ? told
+                    : told with
+                    {
+                        EndedAt = summary.EndedAt,
+                    },
                 file.Run.AcceptedAt,
                 isPast ? file.LastAt : now,
                 isPast ? null : summary.Stuck,

@@ -18,7 +18,7 @@ internal static class SameSite
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
             return null;
         if (!request.Headers.ContainsKey(Header))
-            return $"Send the header {Header}: 1 with every change; it keeps pages of other sites from making it in your name.";
+            return $"Send the header {Header}: 1 with every change. It protects against cross-site request forgery.";
         if (request.Headers[PageHeader].ToString() is { Length: > 0 } site && site is not ("same-origin" or "none"))
             return $"The request comes from another site ({site}).";
         if (
@@ -30,7 +30,7 @@ internal static class SameSite
                 && (from.Scheme == request.Scheme || from.Scheme == Uri.UriSchemeHttps)
             )
         )
-            return $"The request comes from {origin}, this is {request.Host}.";
+            return $"The request comes from {origin}, but the monitor's host is {request.Host}.";
         return null;
     }
 }

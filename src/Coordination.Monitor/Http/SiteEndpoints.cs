@@ -47,7 +47,7 @@ internal static class SiteEndpoints
                 Refusal.Of(
                     HttpStatusCode.Forbidden,
                     "LOCAL_ONLY",
-                    "This monitor serves its own machine only",
+                    "This monitor accepts only local requests",
                     "No authorization policy is set."
                 )
             );

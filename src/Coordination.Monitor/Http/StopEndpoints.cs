@@ -61,7 +61,7 @@ internal static class StopEndpoints
                 HttpStatusCode.Conflict,
                 "ID_TAKEN",
                 "The Idempotency-Key belongs to another stop",
-                "Take a new UUID for every stop, and the same one only to send the same request again."
+                "Use a new UUID for each stop. Reuse one only to retry the same request."
             );
         }
         catch (ArgumentException bad)
@@ -84,7 +84,7 @@ internal static class StopEndpoints
         if (!(await stops.ListAsync(ended: true, context.RequestAborted)).Any(stop => stop.Id == id))
             throw Refusal.NotFound($"There is no stop {id}");
         if (!await stops.ResumeAsync(id, viewer.Name, CancellationToken.None))
-            throw Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "The stop is over already");
+            throw Refusal.Of(HttpStatusCode.Conflict, "REFUSED", "The stop has already ended");
         var ended = (await stops.ListAsync(ended: true, CancellationToken.None)).First(stop => stop.Id == id);
         await TellAsync(audit, viewer, "stop.end", ended, reason: null);
         return Answer.Of(ended);
@@ -95,7 +95,7 @@ internal static class StopEndpoints
         var kind = Choice.OneOf("what", request.What, Kinds) ?? throw Bad("what", $"'what' is one of {string.Join(", ", Kinds)}.");
         if (kind == "everything")
             return request.Name is null ? StopTarget.Everything : throw Bad("name", "A stop of everything takes no name.");
-        var name = request.Name ?? throw Bad("name", $"Which {kind}?");
+        var name = request.Name ?? throw Bad("name", $"The name of the {kind} is required.");
         return kind switch
         {
             "tenant" => StopTarget.Tenant(name),
@@ -116,12 +116,12 @@ internal static class StopEndpoints
         request.Headers[Key].ToString() is not { Length: > 0 } key ? Guid.CreateVersion7()
         : Guid.TryParse(key, out var id) && id != Guid.Empty ? id
         : throw Refusal.BadRequest(
-            "The Idempotency-Key is no UUID",
+            "The Idempotency-Key is not a UUID",
             new BodyProblem("NO_KEY", Key, "Send a new UUID in the header, and the same one when you send the same request again.")
         );
 
     private static Refusal Bad(string member, string message) =>
-        Refusal.BadRequest("This cannot be stopped", new BodyProblem("BAD_STOP", member, message));
+        Refusal.BadRequest("The stop request is invalid", new BodyProblem("BAD_STOP", member, message));
 
     private static Task TellAsync(AuditTrail audit, Viewer viewer, string kind, FleetStop stop, string? reason) =>
         audit.WriteAsync(new AuditEntry(viewer, kind, stop.Covers, null, "done", reason, $"stop {stop.Id}"), CancellationToken.None);

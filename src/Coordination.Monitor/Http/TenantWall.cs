@@ -41,10 +41,10 @@ internal static class TenantWall
             : Refusal.Of(
                 HttpStatusCode.Forbidden,
                 "ALL_TENANTS",
-                "This shows the work of all tenants",
+                "This page requires access to all tenants",
                 viewer.Tenants.Count == 0
-                    ? "You have no tenant."
-                    : $"You see that of {string.Join(", ", viewer.Tenants.Order(StringComparer.Ordinal))}."
+                    ? "No tenant is assigned to you."
+                    : $"You are restricted to {string.Join(", ", viewer.Tenants.Order(StringComparer.Ordinal))}."
             );
 
     private static TBuilder Behind<TBuilder>(

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
@@ -8,6 +9,7 @@ internal sealed class AgentReads
     public static readonly TimeSpan AliveFor = StuckRun.AliveFor;
 
     private const int MostInstances = 5_000;
+    private const int MostQueuedRuns = 200;
     private readonly Reads reads;
     private readonly SqlDialect sql;
     private readonly TimeProvider time;
@@ -16,6 +18,7 @@ internal sealed class AgentReads
     private readonly AgentTypeReads types;
     private readonly Shared<AgentList> shared;
     private readonly Shared<IReadOnlyList<Claimed>> work;
+    private readonly Shared<IReadOnlyList<Claimed>> queued;
 
     public AgentReads(Reads reads, OutboxReads outbox, BrokerQueues broker, AgentTypeReads types, TimeProvider time)
     {
@@ -23,6 +26,7 @@ internal sealed class AgentReads
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
         // The one reading here whose cost grows with what is under way: 50,000 open attempts are 50,000 rows.
         work = new(time, TimeSpan.FromSeconds(5), WorkAsync);
+        queued = new(time, TimeSpan.FromSeconds(5), QueuedAsync);
     }
 
     public Task<AgentList> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
@@ -46,11 +50,47 @@ internal sealed class AgentReads
         );
         var onTheirWay = (await outbox.GetAsync(cancellationToken)).Endpoints;
         var about = await types.AboutAsync(cancellationToken);
+        var claims = await work.GetAsync(cancellationToken);
+        var queues = broker.Known;
+        if (
+            queues.Where(queue => queue.Ready > 0).Select(queue => Wire.AgentTypeOf(queue.Queue)).OfType<string>().ToList() is
+            { Count: > 0 } backlogged
+        )
+            claims =
+            [
+                .. claims,
+                .. (await queued.GetAsync(cancellationToken)).Where(one => backlogged.Contains(one.AgentType, StringComparer.Ordinal)),
+            ];
         return new AgentList([
             .. Agents
-                .Of(announced, await work.GetAsync(cancellationToken), onTheirWay, broker.Known, now)
+                .Of(announced, claims, onTheirWay, queues, now)
                 .Select(type => about.TryGetValue(type.AgentType, out var said) ? Agents.With(type, said) : type),
         ]);
+    }
+
+    /// <summary>
+    /// The dispatch time of each agent type's oldest unclaimed step, among the runs that have been unchanged longest. The broker counts these steps but does not
+    /// report their age.
+    /// </summary>
+    private Task<IReadOnlyList<Claimed>> QueuedAsync(CancellationToken cancellationToken)
+    {
+        var (runs, steps) = (sql.Table("monitor_run"), sql.Table("coord_v1_steps"));
+        var (history, claims) = (sql.Table("coord_v1_history"), sql.Table("coord_v1_claims"));
+        return reads.QueryAsync(
+            new Statement(
+                $"""
+                SELECT s.agent_type, min(h.at)
+                FROM (SELECT run_id FROM {runs} WHERE ended_at IS NULL AND wait_kind = '{WaitKinds.Worker}' ORDER BY updated_at LIMIT {MostQueuedRuns}) r
+                JOIN {steps} s ON s.run_id = r.run_id
+                JOIN {history} h ON h.run_id = r.run_id AND h.step_id = s.step_id AND h.attempt = s.attempt AND h.event = '{HistoryEvents.StepDispatched}'
+                WHERE s.status = '{StepWords.Dispatched}'
+                  AND NOT EXISTS (SELECT 1 FROM {claims} c WHERE c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt)
+                GROUP BY s.agent_type
+                """
+            ),
+            row => new Claimed(row.GetString(0), Owner: null, Claims: 0, Waiting: 0, sql.ReadTime(row, 1)),
+            cancellationToken
+        );
     }
 
     private Task<IReadOnlyList<Claimed>> WorkAsync(CancellationToken cancellationToken) =>

@@ -54,12 +54,7 @@ internal static class AttentionList
         Urgency.Order(
             [
                 .. Some(Ballots(now), "/consensus?status=people", "ballot waits for people", "ballots wait for people"),
-                .. Some(
-                    Questions(now),
-                    "/runs?q=waits:person",
-                    "question of an agent waits for an answer",
-                    "questions of agents wait for an answer"
-                ),
+                .. Some(Questions(now), "/decisions", "question of an agent waits for an answer", "questions of agents wait for an answer"),
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),
@@ -152,7 +147,6 @@ internal static class AttentionList
                             Detail = $"{group[0].RunName}, step {group[0].StepId}",
                             Since = group.Min(question => question.Since),
                             Until = group.Min(question => question.EndsAt),
-                            Href = $"/runs?q={Uri.EscapeDataString($"waits:person name:\"{group[0].RunName}\"")}",
                             Count = group.Count,
                         }
                 ),
@@ -166,7 +160,7 @@ internal static class AttentionList
             $"{question.RunName}, step {question.StepId}{(question.What is { } what ? $": {what}" : "")}",
             question.Since,
             question.EndsAt,
-            $"/runs/{question.RunId}",
+            $"/decisions?open={Uri.EscapeDataString($"question:{question.RunId}:{question.StepId}")}",
             1
         )
         {
@@ -333,7 +327,7 @@ internal static class AttentionList
                 null,
                 failed.First ?? now.At,
                 null,
-                "/runs?q=status:failed,expired ended:>-1h",
+                $"/runs?q={Uri.EscapeDataString("status:failed,expired ended:>-1h")}",
                 failed.Count
             );
     }

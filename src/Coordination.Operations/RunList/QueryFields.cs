@@ -5,6 +5,9 @@ internal enum FieldKind
 {
     /// <summary>A whole value, whatever its case.</summary>
     Term,
+
+    /// <summary>A whole value in the run's journal or history, whatever its case. No index has it.</summary>
+    Recorded,
     Status,
     Flag,
     Id,
@@ -31,6 +34,10 @@ internal static class QueryFields
         (new("reason", "Why the run did not complete normally", "reason:DEADLINE_EXCEEDED", null), FieldKind.Term, "reason"),
         (new("step", "The step that made it fail", "step:publish", null), FieldKind.Term, "step"),
         (new("id", "A prefix or suffix of the run's id", "id:9a43de", null), FieldKind.Id, "run_id"),
+        (new("parent", "A prefix or suffix of the parent run's id", "parent:9a43de", null), FieldKind.Id, "parent_run_id"),
+        (new("model", "A model that answered one of its calls", "model:large-1", null), FieldKind.Recorded, "model"),
+        (new("tool", "A tool that it called, with or without @version", "tool:refund", null), FieldKind.Recorded, "tool"),
+        (new("error", "The reason of any failed attempt, even a retried one", "error:DEGRADED", null), FieldKind.Recorded, "error"),
         (new("trace", "Its trace id, 32 digits", "trace:4bf92f3577b34da6a3ce929d0e0e4736", null), FieldKind.Term, "trace"),
         (
             new(

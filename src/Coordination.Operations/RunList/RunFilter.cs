@@ -10,6 +10,12 @@ internal abstract record RunCondition(bool Negated)
 
     internal sealed record Ids(IReadOnlyList<IdFragment> Any, bool Negated) : RunCondition(Negated);
 
+    /// <summary>The run is a child of a run with any of these ids.</summary>
+    internal sealed record Parents(IReadOnlyList<IdFragment> Any, bool Negated) : RunCondition(Negated);
+
+    /// <summary>The run's journal has any of these models or tools, or its history has any of these errors.</summary>
+    internal sealed record Recorded(string Field, IReadOnlyList<string> Any, bool Negated) : RunCondition(Negated);
+
     internal sealed record Times(string Column, IReadOnlyList<Span<DateTimeOffset>> Any, bool Negated) : RunCondition(Negated);
 
     internal sealed record Numbers(string Column, IReadOnlyList<Span<long>> Any, bool Negated) : RunCondition(Negated);
@@ -80,6 +86,11 @@ internal static class RunFilter
         {
             FieldKind.Status => Status([.. clause.Values.Select(StatusWords.Plain)], clause.Negated),
             FieldKind.Flag => Flag(column, clause),
+            FieldKind.Recorded => new RunCondition.Recorded(column, clause.Values, clause.Negated),
+            FieldKind.Id when column == "parent_run_id" => new RunCondition.Parents(
+                [.. clause.Values.Select(value => QueryValues.Id(value)!)],
+                clause.Negated
+            ),
             FieldKind.Id => new RunCondition.Ids([.. clause.Values.Select(value => QueryValues.Id(value)!)], clause.Negated),
             FieldKind.Time => new RunCondition.Times(
                 column,

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
@@ -12,6 +13,9 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
 
     /// <summary>The digits of an id from the last to the first, as <c>ix_monitor_run_backwards</c> has them.</summary>
     private const string Backwards = "(reverse(replace(run_id::text, '-', '')) COLLATE \"C\")";
+
+    private const string Failures =
+        $"'{HistoryEvents.StepRetry}', '{HistoryEvents.StepFailed}', '{HistoryEvents.CompensationRetry}', '{HistoryEvents.CompensationFailed}'";
 
     private readonly List<StatementParameter> parameters = [("now", now, ColumnKind.Time)];
 
@@ -40,6 +44,8 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
                 ? $"status = {Add(one, ColumnKind.Text)}"
                 : sql.AnyOf("status", Add(statuses.Any.ToArray(), ColumnKind.Text)),
             RunCondition.Ids ids => Any(ids.Any, Id),
+            RunCondition.Parents parents => Parents(parents.Any),
+            RunCondition.Recorded recorded => Recorded(recorded),
             RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, ColumnKind.Time)),
             RunCondition.Numbers numbers => Any(numbers.Any, span => Between(numbers.Column, span, ColumnKind.Int64)),
             RunCondition.Durations durations => Any(durations.Any, Duration),
@@ -59,6 +65,30 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
             return any is [_] ? $"tags @> {Add(any.ToArray(), ColumnKind.Text)}" : $"tags && {Add(any.ToArray(), ColumnKind.Text)}";
         // The column is a JSON array: the term stands in it as it is written in JSON.
         return Any(any, term => $"tags LIKE {Add("%" + Escaped(JsonSerializer.Serialize(term)) + "%", ColumnKind.Text)} ESCAPE '^'");
+    }
+
+    // The parent's id is renamed, so that the conditions on ids apply to it.
+    private string Parents(IReadOnlyList<IdFragment> any) =>
+        $"run_id IN (SELECT child FROM (SELECT run_id AS child, parent_run_id AS run_id FROM {sql.Table("run_child")}) c WHERE {Any(any, Id)})";
+
+    // Read from the source instead of the list's terms, so that it finds runs of earlier releases and calls of running steps.
+    private string Recorded(RunCondition.Recorded condition)
+    {
+        var (value, source) = condition.Field switch
+        {
+            "model" => ("model", sql.Table("coord_v1_journal")),
+            "tool" => ("tool", $"{sql.Table("coord_v1_journal")} WHERE kind IN ('intent', 'outcome')"),
+            _ => (
+                postgres ? "CAST(detail AS json) ->> 'reason'" : "detail ->> 'reason'",
+                $"{sql.Table("coord_v1_history")} WHERE event IN ({Failures})"
+            ),
+        };
+        // The subquery has no column run_id, so that name means the listed run.
+        return $"EXISTS (SELECT 1 FROM (SELECT run_id AS of_run, lower({value}) AS name FROM {source}) e WHERE of_run = run_id AND ({Any(condition.Any, Matches)}))";
+
+        string Matches(string name) =>
+            $"name = lower({Add(name, ColumnKind.Text)})"
+            + (condition.Field == "tool" ? $" OR name LIKE lower({Add(Escaped(name) + "@%", ColumnKind.Text)}) ESCAPE '^'" : "");
     }
 
     private string Id(IdFragment id)

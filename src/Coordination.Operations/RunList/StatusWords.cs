@@ -20,7 +20,7 @@ internal static class StatusWords
 
     public static IReadOnlyList<string> All { get; } = [.. RunStatuses.All, .. Stills.Keys];
 
-    /// <summary>As the badge writes it, or as a term: <c>Waits for person</c> is <c>waits-for-person</c>.</summary>
+    /// <summary>As the badge writes it, or as a term: <c>Awaiting input</c> is <c>waits-for-person</c>.</summary>
     public static string Plain(string value)
     {
         var plain = value.Trim().ToLowerInvariant().Replace(' ', '-').Replace('_', '-');
@@ -29,7 +29,7 @@ internal static class StatusWords
             "indoubt" => "in-doubt",
             "canceled" => "cancelled",
             "succeeded" or "done" => "completed",
-            "waits-for-people" => "waits-for-person",
+            "waits-for-people" or "awaiting-input" => "waits-for-person",
             _ => plain,
         };
     }

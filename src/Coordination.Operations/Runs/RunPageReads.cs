@@ -421,7 +421,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         return Refusal.Of(
             HttpStatusCode.NotFound,
             "REJECTED",
-            "The submission was refused",
+            "The run was rejected",
             $"{reason}: {said.FirstOrDefault()?.Message ?? "no details were recorded"}"
         );
     }

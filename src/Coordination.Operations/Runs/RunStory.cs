@@ -23,7 +23,8 @@ internal static class RunStory
         var done = run.Steps.Count(step => step.Status == StepWords.Done);
         var undone = run.Steps.Count(step => step.Status == StepWords.Compensated);
         var all = run.Steps.Length;
-        var lasted = Lasted((run.EndedAt ?? now) - startedAt);
+        // The page subtracts times in whole milliseconds, and shows its result below this one.
+        var lasted = Lasted(TimeSpan.FromMilliseconds((run.EndedAt ?? now).ToUnixTimeMilliseconds() - startedAt.ToUnixTimeMilliseconds()));
         var because = Because(run, ballots ?? []);
         var tail = Undone(run, undone);
         return run.Status switch

@@ -103,6 +103,7 @@ internal sealed class TimerReads(Reads reads)
         var groups = found.Select(timer => timer.Group).OfType<Guid>().Distinct().ToArray();
         if (groups.Length == 0)
             return [.. found.Select(timer => timer.Row)];
+        found = await WithBallotChecksAsync(found, cancellationToken);
         var runs = (
             await reads.QueryAsync(
                 new Statement(
@@ -136,6 +137,34 @@ internal sealed class TimerReads(Reads reads)
         ];
     }
 
+    private async Task<IReadOnlyList<Found>> WithBallotChecksAsync(IReadOnlyList<Found> found, CancellationToken cancellationToken)
+    {
+        Guid[] runs = [.. found.Where(timer => timer.AskingStep is not null).Select(timer => timer.Group).OfType<Guid>().Distinct()];
+        if (runs.Length == 0)
+            return found;
+        var voting = (
+            await reads.QueryAsync(
+                new Statement(
+                    $"SELECT run_id, step_id FROM {sql.Table("coord_v1_steps")} WHERE {sql.AnyOf("run_id", "@runs")} AND status = '{StepWords.BallotWait}'",
+                    new StatementParameter("runs", runs, ColumnKind.Uuid)
+                ),
+                row => (sql.ReadGuid(row, 0), row.GetString(1)),
+                cancellationToken
+            )
+        ).ToHashSet();
+        return
+        [
+            .. found.Select(timer =>
+                timer is { Group: { } run, AskingStep: { } step } && voting.Contains((run, step))
+                    ? timer with
+                    {
+                        Row = TimerWords.AsBallotCheck(timer.Row, step),
+                    }
+                    : timer
+            ),
+        ];
+    }
+
     private Found Read(DbDataReader row) =>
         new(
             new TimerRow(
@@ -153,8 +182,9 @@ internal sealed class TimerReads(Reads reads)
                 Kind = TimerWords.KindOf(row.GetString(2), row.Text(4)),
             },
             row.GetInt64(9),
-            sql.Id(row, 10)
+            sql.Id(row, 10),
+            row.Text(4) is { } kind && RunTimer.Parse(kind) == RunTimerKind.Question ? row.Text(5) : null
         );
 
-    private sealed record Found(TimerRow Row, long Id, Guid? Group);
+    private sealed record Found(TimerRow Row, long Id, Guid? Group, string? AskingStep);
 }

@@ -5,6 +5,16 @@ namespace Coordination.Monitor;
 /// <summary>What a timer is for, in words. Pure.</summary>
 internal static class TimerWords
 {
+    private const string Checks = "Timeouts and progress checks";
+
+    /// <summary>The timer of a step that waits for a ballot has the kind of a question's deadline, but it only repeats the request for the ballot.</summary>
+    public static TimerRow AsBallotCheck(TimerRow timer, string stepId) =>
+        timer with
+        {
+            What = $"next check of the ballot of step {stepId}; nothing expires",
+            Kind = Checks,
+        };
+
     public static string Of(string messageType, string? kind, string? stepId, string? attempt) =>
         messageType switch
         {
@@ -20,7 +30,7 @@ internal static class TimerWords
             "run.timer-due.v1" => (kind is null ? null : RunTimer.Parse(kind)) switch
             {
                 RunTimerKind.Deadline => "Run deadlines",
-                RunTimerKind.Timeout or RunTimerKind.Look => "Timeouts and progress checks",
+                RunTimerKind.Timeout or RunTimerKind.Look => Checks,
                 RunTimerKind.Retry => "Retries",
                 RunTimerKind.Question => "Questions to people",
                 _ => "Cancellation and compensation",
@@ -37,7 +47,7 @@ internal static class TimerWords
             RunTimerKind.Stop => "end of the grace period for running steps to stop",
             RunTimerKind.Look => "next check on steps that have not replied",
             RunTimerKind.Called => "next check on child runs that are being compensated",
-            RunTimerKind.Timeout => $"timeout of attempt {attempt} of step {stepId}",
+            RunTimerKind.Timeout => $"next check on attempt {attempt} of step {stepId}",
             RunTimerKind.Retry => $"next attempt of step {stepId}, after attempt {attempt}",
             RunTimerKind.Question => $"end of the wait for an answer at step {stepId}",
             _ => $"timer {kind ?? "of an unknown kind"}",

@@ -30,12 +30,12 @@ public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
         await tab.GoAsync($"/runs/{run}");
 
         await tab.Page.GetByTestId("action-run.cancel").ClickAsync();
-        await ShouldWantAsync("Say why first.");
+        await ShouldWantAsync("Enter a reason first.");
         await Axe.ShouldPassAsync(tab.Page, "cancel dialog");
         await ConfirmAsync("duplicate order");
 
         await Assertions.Expect(tab.Page.Locator("main header")).ToContainTextAsync("Cancelled");
-        await Assertions.Expect(tab.Page.GetByTestId("cancelled")).ToHaveTextAsync("Cancellation asked for by annReason: duplicate order");
+        await Assertions.Expect(tab.Page.GetByTestId("cancelled")).ToHaveTextAsync("Cancellation requested by annReason: duplicate order");
         await host.UntilRunAsync(run, "cancelled");
         await ShouldBeInTheAuditAsync("run.cancel", "duplicate order");
         await tab.ShouldBeSoundAsync("cancel");
@@ -147,9 +147,9 @@ public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
             .Count()
             .ShouldBe(7);
         await dialog.GetByTestId("operation-reason").FillAsync("test data");
-        await ShouldWantAsync("Type the number first.");
+        await ShouldWantAsync("Type the number of targets first.");
         await dialog.GetByTestId("operation-confirm").FillAsync("6");
-        await ShouldWantAsync("Type the number first.");
+        await ShouldWantAsync("Type the number of targets first.");
         await dialog.GetByTestId("operation-confirm").FillAsync("7");
         await Axe.ShouldPassAsync(tab.Page, "bulk dialog");
         await Shots.TakeAsync(tab.Page, "bulk-discard");
@@ -173,17 +173,19 @@ public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
         await tab.GoAsync($"/consensus/{ballot}");
 
         var form = tab.Page.GetByTestId("answer-form");
-        await form.GetByRole(AriaRole.Radio, new LocatorGetByRoleOptions { Name = "None of them" }).CheckAsync();
+        await form.GetByRole(AriaRole.Radio, new LocatorGetByRoleOptions { Name = "None of these options" }).CheckAsync();
         await form.Locator("textarea").FillAsync("both would be wrong");
         await form.GetByTestId("answer-submit").ClickAsync();
-        await Assertions.Expect(tab.Page.GetByTestId("operation-dialog")).ToContainTextAsync("none of them: no option is carried out");
+        await Assertions
+            .Expect(tab.Page.GetByTestId("operation-dialog"))
+            .ToContainTextAsync("none of these options: no option is carried out");
         await ConfirmAsync(reason: null);
 
         var detail = await host.UntilAsync($"ballots/{ballot}", each => each.GetProperty("ballot").Text("status") == "decided");
         detail.GetProperty("ballot").GetProperty("option").ValueKind.ShouldBe(JsonValueKind.Null);
-        await Assertions.Expect(tab.Page.GetByText("none of them").First).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("none of these options").First).ToBeVisibleAsync();
         await ShouldBeInTheAuditAsync("ballot.answer", "both would be wrong");
-        await tab.ShouldBeSoundAsync("none of them");
+        await tab.ShouldBeSoundAsync("none of these options");
     }
 
     [Fact, Trait("req", "OPS-02")]
@@ -193,7 +195,7 @@ public sealed class When_people_act_by_mouse(Chromium chromium) : IAsyncLifetime
         await tab.GoAsync($"/runs/{run}");
 
         await tab.Page.GetByTestId("action-run.answer").ClickAsync();
-        await ShouldWantAsync("Give an answer first.");
+        await ShouldWantAsync("Enter an answer first.");
         await tab.Page.GetByTestId("operation-dialog").Locator("textarea").First.FillAsync("DE-4711");
         await ConfirmAsync("asked the customer");
 

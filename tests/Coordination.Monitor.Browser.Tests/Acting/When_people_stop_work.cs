@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Monitor.Browser.Tests.Acting;
 
-/// <summary>Work is stopped where it is shown, every page says so, and any of them lets it go on.</summary>
+/// <summary>Work is paused where it is shown, every page says so, and any of them lets it go on.</summary>
 public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
 {
     private MonitorHost host = null!;
@@ -33,16 +33,16 @@ public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
         await tab.GoAsync("/agents");
         await Assertions.Expect(Line).ToBeEmptyAsync();
 
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Stop coder…" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Pause coder…" }).ClickAsync();
         await Dialog.GetByTestId("stop-note").FillAsync("<b>books</b> twice");
         await Axe.ShouldPassAsync(tab.Page, "stop dialog");
         await Shots.TakeAsync(tab.Page, "stop-dialog");
         await Dialog.GetByTestId("stop-submit").ClickAsync();
-        await Assertions.Expect(Dialog).ToContainTextAsync("No call is under way.");
+        await Assertions.Expect(Dialog).ToContainTextAsync("No call is in progress.");
         await Dialog.GetByText("Close", new LocatorGetByTextOptions { Exact = true }).ClickAsync();
 
         await tab.GoAsync("/timers");
-        await Assertions.Expect(Line).ToContainTextAsync("Agent coder is stopped by ann since");
+        await Assertions.Expect(Line).ToContainTextAsync("Agent coder is paused by ann since");
         await Assertions.Expect(Line).ToContainTextAsync("<b>books</b> twice");
         foreach (var (width, colours) in new[] { (1440, ColorScheme.Light), (390, ColorScheme.Dark), (390, ColorScheme.Light) })
         {
@@ -54,7 +54,7 @@ public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
             (await Layout.OverflowAsync(tab.Page)).ShouldBeNull();
         }
 
-        await Line.GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Let it go on" }).ClickAsync();
+        await Line.GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Resume" }).ClickAsync();
         await Assertions.Expect(Line).ToBeEmptyAsync();
         (await host.GetAsync("stops")).Rows().ShouldBeEmpty();
         await tab.ShouldBeSoundAsync("stop");
@@ -78,7 +78,7 @@ public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
             await Dialog.GetByText("Close", new LocatorGetByTextOptions { Exact = true }).ClickAsync();
         }
 
-        await Assertions.Expect(Line).ToContainTextAsync("A tree of runs is stopped by ann");
+        await Assertions.Expect(Line).ToContainTextAsync("A run tree is paused by ann");
         await Line.GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "1 more" }).ClickAsync();
         await Assertions.Expect(Line.GetByRole(AriaRole.Listitem)).ToContainTextAsync("Run ");
         await Axe.ShouldPassAsync(tab.Page, "several stops");
@@ -108,7 +108,7 @@ public sealed class When_people_stop_work(Chromium chromium) : IAsyncLifetime
         await using var viewer = await Tab.OpenAsync(chromium, host, new TabOptions(User: "eve", Roles: "viewer"));
         await viewer.GoAsync("/");
         var line = viewer.Page.GetByTestId("stopped");
-        await Assertions.Expect(line).ToContainTextAsync("All work is stopped by ops");
+        await Assertions.Expect(line).ToContainTextAsync("All work is paused by ops");
         await Assertions.Expect(line.GetByRole(AriaRole.Button)).ToHaveCountAsync(0);
 
         await stops.ResumeAsync(stop.Stop.Id, "ops");

@@ -50,9 +50,9 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             clicks: 2,
             async hand =>
             {
-                await hand.ClickAsync(page.GetByTestId("nav-consensus"));
-                await hand.ClickAsync(main.GetByRole(AriaRole.Link, new() { Name = "Merge patch #812 although one test is red?" }));
-                await Assertions.Expect(main).ToContainTextAsync("What would flip it");
+                await hand.ClickAsync(page.GetByTestId("attention-ballot").Filter(new() { HasText = "one test is red" }));
+
+                await Assertions.Expect(main).ToContainTextAsync("What would change the outcome");
                 await Assertions.Expect(main).ToContainTextAsync("Dissent");
             }
         );
@@ -63,9 +63,9 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             async hand =>
             {
                 await hand.ClickAsync(page.GetByTestId("nav-agents"));
-                await hand.ClickAsync(page.GetByTestId("agents").GetByRole(AriaRole.Button, new() { Name = "Worked p95" }));
+                await hand.ClickAsync(page.GetByTestId("agents").GetByRole(AriaRole.Button, new() { Name = "Run time p95" }));
                 await Assertions
-                    .Expect(page.GetByTestId("agents").Locator("tbody tr").First.Locator("[data-label='Worked p95']"))
+                    .Expect(page.GetByTestId("agents").Locator("tbody tr").First.Locator("[data-label='Run time p95']"))
                     .Not.ToHaveTextAsync("–");
             }
         );
@@ -89,7 +89,7 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             async hand =>
             {
                 await hand.ClickAsync(page.GetByTestId("nav-agents"));
-                await Assertions.Expect(page.GetByTestId("agents").Locator("tbody tr").First).ToContainTextAsync("Alive");
+                await Assertions.Expect(page.GetByTestId("agents").Locator("tbody tr").First).ToContainTextAsync("Online");
             }
         );
         await DoAsync(
@@ -107,6 +107,20 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
                 await Assertions.Expect(step).ToContainTextAsync("Are our customers content?");
                 await Assertions.Expect(step).ToContainTextAsync(Model.Answer);
                 await Assertions.Expect(step).ToContainTextAsync("$0.03");
+            }
+        );
+        await DoAsync(
+            tab,
+            "read the conversation of a run",
+            clicks: 2,
+            async hand =>
+            {
+                await hand.PressAsync("Control+k");
+                await hand.TypeAsync("feedback");
+                await hand.ClickAsync(page.GetByTestId("palette").GetByRole(AriaRole.Option, new() { Name = "read the feedback" }));
+                await hand.ClickAsync(page.GetByTestId("tab-conversation"));
+                await Assertions.Expect(page.GetByTestId("conversation")).ToContainTextAsync("Are our customers content?");
+                await Assertions.Expect(page.GetByTestId("conversation")).ToContainTextAsync(Model.Answer);
             }
         );
         await DoAsync(
@@ -130,7 +144,7 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             {
                 await hand.ClickAsync(page.GetByTestId("state-failed"));
                 await hand.ClickAsync(rows.GetByRole(AriaRole.Link, new() { Name = "patch/812" }));
-                await hand.ClickAsync(page.GetByTestId("slider").GetByRole(AriaRole.Button, new() { Name = "One event back" }));
+                await hand.ClickAsync(page.GetByTestId("slider").GetByRole(AriaRole.Button, new() { Name = "Previous event" }));
                 await Assertions.Expect(main).ToContainTextAsync("as of event");
                 tab.Route.ShouldContain("?at=", customMessage: "the address is what one sends");
             }
@@ -145,7 +159,7 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
         await using var tab = await Tab.OpenAsync(chromium, host);
         var page = tab.Page;
         var main = page.Locator("main");
-        var decide = main.GetByRole(AriaRole.Link, new() { Name = "Decide one after the other" });
+        var decide = main.GetByRole(AriaRole.Link, new() { Name = "Review decisions" });
         var form = page.GetByTestId("decision-form");
 
         var paying = await host.RunAsync(Seed.OneStep("pay supplier", Do.Doubt("LOST-4711"), "publisher"), "input-wait");
@@ -157,7 +171,7 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             {
                 await hand.ClickAsync(decide);
                 await hand.ClickAsync(form.GetByRole(AriaRole.Radio, new() { Name = "It happened" }));
-                await hand.ClickAsync(form.GetByRole(AriaRole.Textbox, new() { Name = "What the call returned" }));
+                await hand.ClickAsync(form.GetByRole(AriaRole.Textbox, new() { Name = "Result of the call" }));
                 await hand.TypeAsync("paid");
                 await hand.ClickAsync(form.GetByTestId("decision-reason"));
                 await hand.TypeAsync("seen in the ledger");
@@ -204,19 +218,20 @@ public sealed class When_somebody_has_a_task(Chromium chromium, World world)
             async hand =>
             {
                 await hand.ClickAsync(page.GetByTestId("nav-agents"));
-                await hand.ClickAsync(main.GetByRole(AriaRole.Button, new() { Name = "Stop coder…" }));
+                await hand.ClickAsync(main.GetByRole(AriaRole.Button, new() { Name = "Pause coder…" }));
                 await hand.ClickAsync(page.GetByTestId("stop-submit"));
-                await Assertions.Expect(page.GetByTestId("stopped")).ToContainTextAsync("coder is stopped");
+                await Assertions.Expect(page.GetByTestId("stopped")).ToContainTextAsync("coder is paused");
             }
         );
         await host.LettersAsync(3, "The provider did not answer");
         await DoAsync(
             tab,
             "retry all dead letters of one reason",
-            clicks: 4,
+            clicks: 5,
             async hand =>
             {
-                await hand.ClickAsync(page.GetByTestId("nav-dead-letters"));
+                await hand.ClickAsync(page.GetByTestId("nav-inbox"));
+                await hand.ClickAsync(page.GetByTestId("page-dead-letters"));
                 await hand.ClickAsync(page.GetByTestId("action-dead-letter.retry"));
                 await hand.ClickAsync(page.GetByTestId("operation-reason"));
                 await hand.TypeAsync("the provider is back");

@@ -30,7 +30,7 @@ internal sealed class MonitorHost : IAsyncDisposable
 
     private string Database => Path.Combine(folder.FullName, "coordination.db");
     public Uri Address => new($"http://127.0.0.1:{port}/coordination/");
-    public IServiceProvider Services => app?.Services ?? throw new InvalidOperationException("The host is stopped.");
+    public IServiceProvider Services => app?.Services ?? throw new InvalidOperationException("The host is paused.");
     public RunClient Runs => Services.GetRequiredService<RunClient>();
     public BallotClient Ballots => Services.GetRequiredService<BallotClient>();
 

@@ -39,6 +39,7 @@ internal sealed class Seeded
     public required Guid Doubtful { get; init; }
     public required Guid Voting { get; init; }
     public required Guid Calling { get; init; }
+    public required Guid Thinking { get; init; }
     public required Guid OpenBallot { get; init; }
     public required Guid DecidedBallot { get; init; }
     public required long Letter { get; init; }
@@ -61,7 +62,10 @@ internal sealed class Seeded
         await host.RunAsync(Seed.OneStep("translate manual", Do.Retry("The provider is busy (429)")), "retry-wait");
         var voting = await host.RunAsync(VotePlan(), "ballot-wait");
         var calling = await host.RunAsync(Seed.OneStep("compile the release", Do.Call("read-notes"), "planner"), "completed");
-        await host.RunAsync(Seed.OneStep("read the feedback", Do.Think("Are our customers content?"), "critic"), "completed");
+        var thinking = await host.RunAsync(
+            Seed.OneStep("read the feedback", Do.Think("Are our customers content?"), "critic"),
+            "completed"
+        );
         for (var i = 0; i < 40; i++)
             await host.RunAsync(Seed.OneStep($"nightly check {i}", Do.Work()));
 
@@ -113,6 +117,7 @@ internal sealed class Seeded
             Doubtful = doubtful,
             Voting = voting,
             Calling = calling,
+            Thinking = thinking,
             OpenBallot = open,
             DecidedBallot = decided,
             Letter = letter,

@@ -21,7 +21,7 @@ public sealed class When_things_change(Chromium chromium)
         await tab.GoAsync("/runs");
         await MarkAsync(tab);
         var row = tab.Page.Locator($"#run-{run}");
-        await Assertions.Expect(row).ToContainTextAsync("Waits");
+        await Assertions.Expect(row).ToContainTextAsync("Awaiting input");
 
         await host.Runs.AnswerAsync(run, "one", "which", "yes", "bob");
         await Assertions.Expect(row).ToContainTextAsync("Completed", Soon);
@@ -44,13 +44,13 @@ public sealed class When_things_change(Chromium chromium)
         await LiveAsync(tab);
         var row = tab.Page.Locator($"#run-{run}");
 
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Pause live changes" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Pause live updates" }).ClickAsync();
         await host.Runs.AnswerAsync(run, "one", "which", "yes", "bob");
         await host.UntilRunAsync(run, "completed");
-        await Assertions.Expect(tab.Page.GetByTestId("live")).ToContainTextAsync("changes wait", Soon);
-        await Assertions.Expect(row).ToContainTextAsync("Waits");
+        await Assertions.Expect(tab.Page.GetByTestId("live")).ToContainTextAsync("updates paused", Soon);
+        await Assertions.Expect(row).ToContainTextAsync("Awaiting input");
         await Axe.ShouldPassAsync(tab.Page, "paused");
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Resume live changes" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Resume live updates" }).ClickAsync();
         await Assertions.Expect(row).ToContainTextAsync("Completed", Soon);
         await tab.ShouldBeSoundAsync("pause");
     }
@@ -75,7 +75,7 @@ public sealed class When_things_change(Chromium chromium)
         await grid.EvaluateAsync("grid => grid.scrollTo(0, 900)");
 
         await host.StopAsync();
-        await Assertions.Expect(tab.Page.GetByTestId("live")).ToContainTextAsync("Broken", Soon);
+        await Assertions.Expect(tab.Page.GetByTestId("live")).ToContainTextAsync("Disconnected", Soon);
         await Assertions.Expect(grid).ToContainTextAsync("check 2");
         await Axe.ShouldPassAsync(tab.Page, "broken");
         await Shots.TakeAsync(tab.Page, "broken-runs");
@@ -104,7 +104,7 @@ public sealed class When_things_change(Chromium chromium)
             tabs.Add(await first.Profile.NewPageAsync());
         await Task.WhenAll(tabs.Select(tab => tab.GotoAsync(first.At("/runs"))));
         foreach (var tab in tabs)
-            await Assertions.Expect(tab.Locator($"#run-{run}")).ToContainTextAsync("Waits");
+            await Assertions.Expect(tab.Locator($"#run-{run}")).ToContainTextAsync("Awaiting input");
         await Eventually.Until(() => host.Live == 1, TimeSpan.FromSeconds(10), "one connection of all tabs");
 
         await host.Runs.AnswerAsync(run, "one", "which", "yes", "bob");
@@ -124,7 +124,7 @@ public sealed class When_things_change(Chromium chromium)
         await MarkAsync(tab);
         await Assertions.Expect(tab.Page.GetByTestId("question")).ToContainTextAsync("Go on?");
         await host.LettersAsync(1, "parked while somebody looks");
-        await Assertions.Expect(tab.Page.GetByTestId("nav-dead-letters")).ToContainTextAsync("1", Soon);
+        await Assertions.Expect(tab.Page.GetByTestId("badge")).ToContainTextAsync("2", Soon);
 
         await host.Runs.AnswerAsync(run, "one", "which", "yes", "bob");
         await Assertions.Expect(tab.Page.Locator("main header")).ToContainTextAsync("Completed", Soon);

@@ -107,7 +107,7 @@ public sealed class When_a_link_is_followed(Chromium chromium, World world)
         await called.GetByRole(AriaRole.Link, new() { Name = "read-notes" }).ClickAsync();
         await tab.SettleAsync();
         (await tab.HeadingAsync()).ShouldContain("read-notes, alone");
-        await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync("Called by");
+        await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync("Parent run");
         await Assertions.Expect(tab.Page.Locator("main")).ToContainTextAsync("compile the release (one)");
         await Shots.TakeAsync(tab.Page, "a-called-run-390-dark");
         await Axe.ShouldPassAsync(tab.Page, "a called run");

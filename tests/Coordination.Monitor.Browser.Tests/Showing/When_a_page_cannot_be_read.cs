@@ -95,7 +95,8 @@ public sealed class When_a_page_cannot_be_read(Chromium chromium, World world) :
             }
         );
         // Another page and back: what is older than two seconds is read again, and the reading fails.
-        await tab.Page.GetByTestId("nav-settings").ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Signed in as" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Settings" }).ClickAsync();
         await tab.WaitAsync(TimeSpan.FromSeconds(2.1));
         await tab.Page.GoBackAsync();
 
@@ -106,7 +107,7 @@ public sealed class When_a_page_cannot_be_read(Chromium chromium, World world) :
         await Shots.TakeAsync(tab.Page, $"stale-{name.Replace(": ", "-", StringComparison.Ordinal).Replace(' ', '-')}");
         // At once, and not with the next try of its own, which is ten seconds after the last and mends the page.
         await tab.Page.RunAndWaitForResponseAsync(
-            () => mark.GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Try now" }).ClickAsync(),
+            () => mark.GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Retry now" }).ClickAsync(),
             answer => IsOtherThanMe(answer.Url),
             new PageRunAndWaitForResponseOptions { Timeout = 8_000 }
         );

@@ -18,13 +18,15 @@ public sealed partial class When_figures_are_looked_at(Chromium chromium, World 
         await using var tab = await Tab.OpenAsync(chromium, seeded.Host);
         await tab.GoAsync("/agents");
         var agents = tab.Page.GetByTestId("agents");
-        await Assertions.Expect(agents.Locator("tr", new() { HasText = "coder" }).Locator("[data-label=Done]")).Not.ToHaveTextAsync("–");
-        await agents.GetByRole(AriaRole.Button, new() { Name = "Worked p95" }).ClickAsync();
+        await Assertions
+            .Expect(agents.Locator("tr", new() { HasText = "coder" }).Locator("[data-label=Completed]"))
+            .Not.ToHaveTextAsync("–");
+        await agents.GetByRole(AriaRole.Button, new() { Name = "Run time p95" }).ClickAsync();
         tab.Route.ShouldBe("/agents?sort=-worked");
         await Assertions
-            .Expect(agents.GetByRole(AriaRole.Columnheader, new() { Name = "Worked p95" }))
+            .Expect(agents.GetByRole(AriaRole.Columnheader, new() { Name = "Run time p95" }))
             .ToHaveAttributeAsync("aria-sort", "descending");
-        await Assertions.Expect(agents.Locator("tbody tr").First.Locator("[data-label='Worked p95']")).Not.ToHaveTextAsync("–");
+        await Assertions.Expect(agents.Locator("tbody tr").First.Locator("[data-label='Run time p95']")).Not.ToHaveTextAsync("–");
 
         await tab.TurnToAsync("/agents/coder");
         await Assertions.Expect(tab.Page.GetByTestId("causes-of-failures")).ToContainTextAsync("DEGRADED");
@@ -37,7 +39,7 @@ public sealed partial class When_figures_are_looked_at(Chromium chromium, World 
         await tab.Page.SetViewportSizeAsync(390, 844);
         await Shots.TakeAsync(tab.Page, "an-agent-390");
         await tab.TurnToAsync("/agents");
-        await tab.Page.GetByLabel("Order").SelectOptionAsync("-failed");
+        await tab.Page.GetByLabel("Sort order").SelectOptionAsync("-failed");
         await Assertions.Expect(agents.Locator("tbody tr").First.Locator("[data-label=Failed]")).Not.ToHaveTextAsync("–");
         await Shots.TakeAsync(tab.Page, "agents-390");
         await tab.TurnToAsync("/");

@@ -20,6 +20,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/dead-letters",
         "/dead-letters/all",
         "/agents",
+        "/spend",
         "/flow",
         "/operations",
         "/audit",
@@ -51,14 +52,14 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         {
             await tab.TurnToAsync(route);
             var text = await tab.Page.Locator("main").InnerTextAsync();
-            text.ShouldMatch("(?i)no .* yet|nothing|nobody|no timer|no message|none", route);
+            text.ShouldMatch("(?i)no .* yet|nothing|is empty|no timer|no dead letters|no open dead letters|no agent", route);
             await Axe.ShouldPassAsync(tab.Page, route);
             await Shots.TakeAsync(tab.Page, $"empty{route.Replace('/', '-')}");
         }
         await tab.ShouldBeSoundAsync("an empty monitor");
     }
 
-    [GeneratedRegex("no such|not known|is known|there is no|never|removed", RegexOptions.IgnoreCase, 1_000)]
+    [GeneratedRegex("no such|is known|There is no|not registered|does not exist|has this id", RegexOptions.IgnoreCase, 1_000)]
     private static partial Regex Missing { get; }
 
     [Fact, Trait("req", "OPS-01")]
@@ -81,7 +82,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         await using var tab = await Tab.OpenAsync(chromium, seeded.Host, new TabOptions(User: "vic", Roles: "viewer"));
 
         await tab.GoAsync($"/runs/{seeded.Failed}/payloads");
-        await Assertions.Expect(tab.Page.GetByTestId("payloads-locked")).ToContainTextAsync("payload reader");
+        await Assertions.Expect(tab.Page.GetByTestId("payloads-locked")).ToContainTextAsync("payload-reader");
         await Axe.ShouldPassAsync(tab.Page, "locked payloads");
 
         await tab.TurnToAsync($"/dead-letters/m/{seeded.Letter}");

@@ -15,12 +15,12 @@ public sealed class When_something_is_opened_on_a_page(Chromium chromium, World 
         foreach (
             var (route, says) in new[]
             {
-                ($"/runs/{seeded.Failed}", "undo read"),
+                ($"/runs/{seeded.Failed}", "compensate read"),
                 ($"/runs/{seeded.Failed}/graph", "review"),
                 ($"/runs/{seeded.Failed}/messages", "step.compensate.v1"),
                 ($"/runs/{seeded.Voting}/votes", "careful"),
                 ($"/consensus/{seeded.DecidedBallot}", "yes"),
-                ("/agents/coder?span=day", "Waited, p50 / p95"),
+                ("/agents/coder?span=day", "Queue time, p50 / p95"),
             }
         )
         {

@@ -75,7 +75,7 @@ public sealed class When_a_webhook_is_sent
             .ShouldBe([
                 "[Production] Reminder: &lt;@U1&gt; asks",
                 "&lt;!channel&gt; *now* &amp;lt; &lt;https://other.example.org|Open the run&gt;",
-                "https://monitor.example.org/coordination/runs/RUN",
+                "https://monitor.example.org/coordination/decisions?open=question%3ARUN%3Apay",
             ]);
         body.GetProperty("mrkdwn").GetBoolean().ShouldBeFalse();
         body.GetProperty("data").GetProperty("detail").GetString().ShouldBe(Detail);
@@ -97,7 +97,7 @@ public sealed class When_a_webhook_is_sent
         var options = new MonitorOptions { EnvironmentName = "Production" };
         options.Notices.PageAddress = new Uri("https://monitor.example.org/coordination");
         var matter = new Matter(Guid.Parse("019c11f0-5b80-7c3e-9a41-6d2f0e8b7a15"), "", since, since);
-        var item = new Attention(AttentionKind.Question, "vote", title, detail, since, null, "/runs/RUN", 1);
+        var item = new Attention(AttentionKind.Question, "vote", title, detail, since, null, "/decisions?open=question%3ARUN%3Apay", 1);
         return NoticeBody.Of(new Saying(matter, item, "on call", reminder), options, time.GetUtcNow());
     }
 

@@ -51,7 +51,7 @@ public abstract class When_nobody_looks(bool postgres)
         var data = second.Json.GetProperty("data");
         second.Json.GetProperty("type").GetString().ShouldBe("attention.needed");
         (data.GetProperty("title").GetString(), data.GetProperty("link").GetString()).ShouldBe(
-            ("asking asks a person", $"https://monitor.example.org/coordination/runs/{run}")
+            ("asking asks a person", $"https://monitor.example.org/coordination/decisions?open=question%3A{run}%3Aone")
         );
 
         second.Json.GetProperty("text").GetString().ShouldNotBeNull().ShouldContain("asking asks a person");

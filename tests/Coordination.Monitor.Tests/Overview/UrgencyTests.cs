@@ -105,7 +105,7 @@ public sealed class UrgencyTests
                 $"/runs/{Guid.Empty}",
                 "/dead-letters/f",
                 "/dead-letters",
-                "/runs?q=status:failed,expired ended:>-1h",
+                "/runs?q=status%3Afailed%2Cexpired%20ended%3A%3E-1h",
             ]);
     }
 

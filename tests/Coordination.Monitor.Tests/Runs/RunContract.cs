@@ -64,6 +64,7 @@ public abstract class RunContract
         await Finds("support -colour", bad);
         await Finds("sup critic", bad, open);
         await Finds("status:\"waits for person\"", open);
+        await Finds("status:\"Awaiting input\"", open);
         await Finds("-status:waits-for-person", good, bad);
         await Finds("state:failed", bad);
         await Finds("about:\"order 7\"", good);

@@ -6,7 +6,7 @@ public sealed class TimerWordsTests
     [InlineData("deadline", null, "0", "deadline of the run")]
     [InlineData("window", null, "0", "end of the compensation window")]
     [InlineData("stop", null, "0", "end of the grace period for running steps to stop")]
-    [InlineData("timeout", "pay", "2", "timeout of attempt 2 of step pay")]
+    [InlineData("timeout", "pay", "2", "next check on attempt 2 of step pay")]
     [InlineData("look", null, "0", "next check on steps that have not replied")]
     [InlineData("called", null, "0", "next check on child runs that are being compensated")]
     [InlineData("retry", "pay", "2", "next attempt of step pay, after attempt 2")]

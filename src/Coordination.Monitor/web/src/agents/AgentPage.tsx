@@ -44,7 +44,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
       }
       actions={
         <>
-          <Link href={runsOf(its)}>Its runs</Link>
+          <Link href={runsOf(its)}>Show runs</Link>
           {agent && <StopButton choices={agentChoices(type, agent.owner)} />}
         </>
       }
@@ -52,8 +52,8 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
       <View query={query} what="this agent">
         {() =>
           !agent ? (
-            <Empty icon="search" title="No agent of this type is known">
-              <p>It may never have started here, or was forgotten after its retention.</p>
+            <Empty icon="search" title="This agent type is not registered">
+              <p>No worker has registered it, or its retention period has ended.</p>
             </Empty>
           ) : (
             <div className="stack" style={{ gap: 24 }} data-page-copy={type}>
@@ -66,32 +66,32 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                 items={[
                   ['Owner', agent.owner ? <Untrusted text={agent.owner} /> : <Tag>no owner</Tag>],
                   ['Contact', agent.contact ? <Untrusted text={agent.contact} /> : '–'],
-                  ['Alive', agent.alive],
-                  ['Working', agent.working],
-                  ['Waiting', agent.waiting],
-                  ['Oldest wait', agent.oldestWaitAt ? <Ago at={agent.oldestWaitAt} /> : '–'],
-                  ['Can undo', agent.compensates ? 'yes' : 'no'],
+                  ['Workers online', agent.alive],
+                  ['Running steps', agent.working],
+                  ['Queued steps', agent.waiting],
+                  ['Oldest wait', agent.oldestWaitAt ? <Ago at={agent.oldestWaitAt} /> : agent.waiting > 0 ? 'unknown' : '–'],
+                  ['Can compensate', agent.compensates ? 'yes' : 'no'],
                   ['Contracts', <Untrusted text={agent.contracts.join(', ')} />],
                   ['Builds', <Untrusted text={shortBuild(agent.builds.join(', '))} />],
                 ]}
               />
               {agent.skew && (
                 <p>
-                  Its instances run different builds or know different contracts: a step may be handled differently depending on who takes
-                  it.
+                  Its workers run different builds or support different contracts, so the handling of a step may depend on which worker
+                  takes it.
                 </p>
               )}
               {left && left.definitions.length > 0 && (
                 <Section title="Steps that wait for another version" id="left">
                   <p>
-                    No worker of today goes on with them:{' '}
+                    No running worker can continue these steps:{' '}
                     {left.definitions.map((one, i) => (
                       <span key={one.definition}>
                         {i > 0 && ', '}
                         {plural(one.steps, 'step')} for <Untrusted text={one.definition} line />
                       </span>
                     ))}
-                    . Start a worker of that version, or let the new one continue from it.
+                    . Start a worker of that version, or configure the new version to continue from it.
                   </p>
                   <Table
                     label="Steps that wait for another version"
@@ -110,14 +110,14 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
               )}
               <OverTime charts={agentCharts} agent={type} />
               {kinds.length > 0 && (
-                <Section title="Who needs it" id="kinds" note="kinds of runs with a step of it, and how many of the latest are">
+                <Section title="Plans that use this agent" id="kinds" note="with the number of recent runs of each plan">
                   <ul className="row" style={{ columnGap: 20 }}>
                     {kinds.map(kind => (
                       <li key={kind.value}>
                         <Link href={runsOf(`${its} ${clause('name', kind.value)}`)}>
                           <Untrusted text={kind.value} line />
                         </Link>{' '}
-                        <span className="muted">{count(kind.count)}</span>
+                        <span className="muted">({count(kind.count)})</span>
                       </li>
                     ))}
                   </ul>
@@ -134,8 +134,8 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                       { key: 'name', head: 'Tool', wide: true, cell: row => <Untrusted text={row.name} line /> },
                       {
                         key: 'kind',
-                        head: 'Effect',
-                        hint: 'What may be done when the end of a call is not known',
+                        head: 'Effect class',
+                        hint: 'The effect class, which decides what happens when the outcome of a call is unknown',
                         cell: row => <Untrusted text={row.kind} line />,
                       },
                       {
@@ -148,12 +148,12 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                   />
                 </Section>
               )}
-              <Section title="Instances" id="instances">
+              <Section title="Workers" id="instances">
                 {agent.instances.length === 0 ? (
-                  <Empty icon="agents" title="No instance is known" />
+                  <Empty icon="agents" title="No worker is registered" />
                 ) : (
                   <Table
-                    label="Instances"
+                    label="Workers"
                     rows={agent.instances}
                     id={row => row.instance}
                     copy={row => row.instance}
@@ -163,11 +163,13 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                         head: 'State',
                         cell: row => (
                           <Chip
-                            mark={row.alive ? { tone: 'ok', icon: 'check', word: 'Alive' } : { tone: 'idle', icon: 'dash', word: 'Silent' }}
+                            mark={
+                              row.alive ? { tone: 'ok', icon: 'check', word: 'Online' } : { tone: 'idle', icon: 'dash', word: 'Offline' }
+                            }
                           />
                         ),
                       },
-                      { key: 'instance', head: 'Instance', wide: true, cell: row => <Untrusted text={row.instance} mono /> },
+                      { key: 'instance', head: 'Worker', wide: true, cell: row => <Untrusted text={row.instance} mono /> },
                       {
                         key: 'build',
                         head: 'Build',
@@ -178,9 +180,15 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                         ),
                       },
                       { key: 'contracts', head: 'Contracts', cell: row => <Untrusted text={row.contracts.join(', ')} max={120} /> },
-                      { key: 'undo', head: 'Can undo', cell: row => (row.compensates ? 'yes' : 'no') },
-                      { key: 'working', head: 'Working', align: 'end', cell: row => row.working || '–' },
-                      { key: 'seen', head: 'Seen', align: 'end', nowrap: true, cell: row => <Ago at={row.lastSeenAt} suffix=" ago" /> },
+                      { key: 'undo', head: 'Can compensate', cell: row => (row.compensates ? 'yes' : 'no') },
+                      { key: 'working', head: 'Running steps', align: 'end', cell: row => row.working || '–' },
+                      {
+                        key: 'seen',
+                        head: 'Last seen',
+                        align: 'end',
+                        nowrap: true,
+                        cell: row => <Ago at={row.lastSeenAt} suffix=" ago" />,
+                      },
                     ]}
                   />
                 )}

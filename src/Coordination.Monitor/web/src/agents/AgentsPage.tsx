@@ -21,20 +21,20 @@ import { Empty, View } from '../ui/View'
 export const isAway = (agent: AgentTypeView): boolean => agent.alive === 0 || agent.takers === 0
 export const agentMark = (agent: AgentTypeView): Mark =>
   !isAway(agent)
-    ? { tone: 'ok', icon: 'check', word: 'Alive' }
+    ? { tone: 'ok', icon: 'check', word: 'Online' }
     : agent.waiting > 0
-      ? { tone: 'bad', icon: 'warn', word: 'Nobody there' }
-      : { tone: 'idle', icon: 'dash', word: 'Away' }
+      ? { tone: 'bad', icon: 'warn', word: 'No worker' }
+      : { tone: 'idle', icon: 'dash', word: 'Offline' }
 
 const time = (ms: number | null | undefined): string => (ms === null || ms === undefined ? '–' : duration(ms))
 /** For a narrow window, where the names of columns are not seen. */
 const orders = [
-  ['', 'Needs somebody first'],
+  ['', 'Problems first'],
   ['-worked', 'Slowest first'],
   ['-waited', 'Longest wait first'],
   ['-failed', 'Most failures first'],
   ['-done', 'Busiest first'],
-  ['-cost', 'Dearest first'],
+  ['-cost', 'Highest cost first'],
 ] as const
 
 export const AgentsPage = (_: { params: Record<string, string | undefined> }) => {
@@ -54,8 +54,8 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
         query.data &&
         `${plural(query.data.rows.length, 'type')}, ${plural(
           query.data.rows.reduce((sum, row) => sum + row.alive, 0),
-          'instance',
-        )} alive`
+          'worker',
+        )} online`
       }
       actions={<StopButton choices={workChoices} />}
     >
@@ -70,8 +70,8 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                 a.agentType.localeCompare(b.agentType),
             )
           return data.rows.length === 0 ? (
-            <Empty icon="agents" title="No agent was seen yet">
-              <p>An agent type appears when its first worker starts and says hello.</p>
+            <Empty icon="agents" title="No agent is registered yet">
+              <p>An agent type appears here when its first worker starts and registers.</p>
             </Empty>
           ) : (
             <div className="stack">
@@ -88,7 +88,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                 <select
                   className={control.input}
                   style={{ width: 'auto' }}
-                  aria-label="Order"
+                  aria-label="Sort order"
                   value={sorting.sort}
                   onChange={event => sorting.onSort(event.target.value)}
                 >
@@ -97,17 +97,17 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                       {name}
                     </option>
                   ))}
-                  {!orders.some(([sort]) => sort === sorting.sort) && <option value={sorting.sort}>By a column</option>}
+                  {!orders.some(([sort]) => sort === sorting.sort) && <option value={sorting.sort}>Sorted by a column</option>}
                 </select>
                 <span className="grow" />
-                <span className="muted">Done to cost: {words}</span>
+                <span className="muted">Metrics for {words}</span>
                 <SpanChoice />
               </div>
               {rows.length === 0 ? (
-                <Empty icon="search" title="No agent type fits" />
+                <Empty icon="search" title="No agent type matches" />
               ) : (
                 <Table
-                  label="Types of agents"
+                  label="Agent types"
                   testId="agents"
                   rows={rows}
                   id={row => row.agentType}
@@ -130,7 +130,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                           {row.skew && (
                             <>
                               {' '}
-                              <Tag tone="warn" title="Its instances run different builds or know different contracts">
+                              <Tag tone="warn" title="Its workers run different builds or support different contracts">
                                 skew
                               </Tag>
                             </>
@@ -141,33 +141,33 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     {
                       key: 'owner',
                       head: 'Owner',
-                      hint: 'Who answers for it, as its program says',
+                      hint: 'The responsible team, from AgentOptions.Owner',
                       cell: row =>
                         row.owner ? (
                           <Untrusted text={row.owner} max={60} />
                         ) : (
-                          <Tag title="Nobody has said who answers for it: AgentOptions.Owner">no owner</Tag>
+                          <Tag title="Set AgentOptions.Owner to name the responsible team">no owner</Tag>
                         ),
                     },
                     {
                       key: 'alive',
-                      head: 'Alive',
-                      hint: 'Instances heard of within three announcements',
+                      head: 'Workers',
+                      hint: 'Workers that sent one of their last three heartbeats',
                       align: 'end',
                       nowrap: true,
                       cell: row => row.alive,
                     },
                     {
                       key: 'working',
-                      head: 'Working',
-                      hint: 'Steps somebody carries out now',
+                      head: 'Running',
+                      hint: 'Steps that a worker is running now',
                       align: 'end',
                       cell: row => row.working || '–',
                     },
                     {
                       key: 'waiting',
-                      head: 'Waiting',
-                      hint: 'Steps nobody carries out yet',
+                      head: 'Queued',
+                      hint: 'Steps that no worker is running yet',
                       align: 'end',
                       by: row => row.waiting,
                       cell: row => row.waiting || '–',
@@ -176,12 +176,12 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                       key: 'oldest',
                       head: 'Oldest wait',
                       align: 'end',
-                      cell: row => (row.oldestWaitAt ? <Ago at={row.oldestWaitAt} /> : '–'),
+                      cell: row => (row.oldestWaitAt ? <Ago at={row.oldestWaitAt} /> : row.waiting > 0 ? 'unknown' : '–'),
                     },
                     {
                       key: 'done',
-                      head: 'Done',
-                      hint: `Steps done in ${words}, and when`,
+                      head: 'Completed',
+                      hint: `Steps completed in ${words}, with their trend`,
                       align: 'end',
                       nowrap: true,
                       by: row => total(row)?.done ?? null,
@@ -207,8 +207,8 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     },
                     {
                       key: 'waited',
-                      head: 'Waited p95',
-                      hint: '19 of 20 steps waited no longer for a worker',
+                      head: 'Queue p95',
+                      hint: 'The estimated 95th percentile of the time before an attempt ran',
                       align: 'end',
                       nowrap: true,
                       by: row => total(row)?.waitedP95Ms ?? null,
@@ -216,8 +216,8 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     },
                     {
                       key: 'worked',
-                      head: 'Worked p95',
-                      hint: '19 of 20 attempts took a worker no longer',
+                      head: 'Run time p95',
+                      hint: 'The estimated 95th percentile of the time that a worker spent on an attempt',
                       align: 'end',
                       nowrap: true,
                       by: row => total(row)?.workedP95Ms ?? null,
@@ -226,7 +226,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     {
                       key: 'cost',
                       head: 'Cost',
-                      hint: `What its model calls cost in ${words}`,
+                      hint: `The cost of its model calls in ${words}`,
                       align: 'end',
                       nowrap: true,
                       by: row => total(row)?.costMicroUsd ?? null,
@@ -238,7 +238,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     {
                       key: 'builds',
                       head: 'Builds',
-                      hint: 'Versions of the program its instances run',
+                      hint: 'The program versions that its workers run',
                       nowrap: true,
                       cell: row => (
                         <span className="nowrap" title={revealedText(row.builds.join(', '))}>

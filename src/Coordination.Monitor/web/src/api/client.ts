@@ -56,10 +56,14 @@ const send = async <T>(path: string, init: RequestInit, timeoutMs: number): Prom
       signal: init.signal ? AbortSignal.any([init.signal, timeout]) : timeout,
     })
   } catch (error) {
-    if (timeout.aborted) throw new ApiError(problem(0, 'The server took too long', `No answer within ${timeoutMs / 1000} s.`))
+    if (timeout.aborted) throw new ApiError(problem(0, 'The request timed out', `The server did not respond within ${timeoutMs / 1000} s.`))
     if (init.signal?.aborted) throw error
     throw new ApiError(
-      problem(0, 'The server cannot be reached', 'Check the network, or wait until the server is back. Your work here is kept.'),
+      problem(
+        0,
+        'The server cannot be reached',
+        'Check the network, or wait until the server is available. Your input on this page is preserved.',
+      ),
     )
   }
   if (response.status === 401) onSignedOut()

@@ -9,12 +9,12 @@ const say = (before: NavCounts, now: NavCounts): string => {
     now[key] > before[key] ? `${now[key] - before[key]} more ${now[key] - before[key] === 1 ? one : many}` : null
   return [
     more('stuck', 'stuck run', 'stuck runs'),
-    more('ballots', 'ballot that waits for people', 'ballots that wait for people'),
+    more('ballots', 'ballot that needs a decision', 'ballots that need a decision'),
     more('questions', 'question', 'questions'),
     more('effects', 'effect in doubt', 'effects in doubt'),
     more('deadLetters', 'dead letter', 'dead letters'),
   ]
-    .concat(now.attention !== before.attention ? `${plural(now.attention, 'thing needs', 'things need')} attention` : null)
+    .concat(now.attention !== before.attention ? `${plural(now.attention, 'item needs', 'items need')} attention` : null)
     .filter(Boolean)
     .join(', ')
 }

@@ -22,9 +22,9 @@ const Again = ({ error, retry }: { error: Error; retry: () => void }) => {
       <ErrorPanel error={error} retry={retry} what="this part of the page" />
       {/* A chunk of a build that was replaced meanwhile cannot be had any more. */}
       <p className="muted row">
-        If it stays like this the program may have been replaced by a newer one.{' '}
+        If the error persists, the monitor may have been upgraded.{' '}
         <Button small onClick={() => globalThis.location.reload()}>
-          Load the page anew
+          Reload the page
         </Button>
       </p>
     </div>

@@ -20,7 +20,7 @@ export const Header = ({ onPalette, onHelp }: { onPalette: () => void; onHelp: (
       <Button
         look="quiet"
         icon="menu"
-        aria-label="Show or hide the names of the pages"
+        aria-label="Expand or collapse the navigation"
         className={css.sideToggle}
         onClick={() => setPrefs({ side: side === 'narrow' ? 'open' : side === 'open' ? 'narrow' : innerWidth < 1100 ? 'open' : 'narrow' })}
       />
@@ -61,7 +61,7 @@ export const Header = ({ onPalette, onHelp }: { onPalette: () => void; onHelp: (
             <span className="muted">{me.roles.join(', ') || 'no role'}</span>
             {me.tenants && (
               <span className="muted">
-                Sees the work of <Untrusted text={me.tenants.join(', ') || 'no tenant'} line />
+                Restricted to <Untrusted text={me.tenants.join(', ') || 'no tenant'} line />
               </span>
             )}
             <span className="muted">Version {me.version}</span>

@@ -7,16 +7,16 @@ import { placesOf } from './places'
 import css from './shell.module.css'
 
 const keys: readonly (readonly [string, string])[] = [
-  ['Ctrl K', 'Search or jump: pages, or any id pasted'],
+  ['Ctrl K', 'Find a page, a run or any id'],
   ['/', 'Search on this page'],
   ['j  k  ↓  ↑', 'Next or previous row'],
   ['Enter', 'Open the row'],
-  ['o', 'Peek at the run beside the list'],
+  ['o', 'Preview the run beside the list'],
   ['x', 'Select the row'],
-  ['1 … 9', 'Choose an answer among the decisions; Enter sends it'],
+  ['1 … 9', 'Choose an option of a decision; Enter submits it'],
   ['n', 'Next decision'],
   ['c', 'Copy the id of the row, or the link of the page'],
-  ['Esc', 'Close what lies on top'],
+  ['Esc', 'Close the dialog or panel'],
   ['?', 'This help'],
 ]
 export const HelpDialog = ({ onClose }: { onClose: () => void }) => {
@@ -29,7 +29,7 @@ export const HelpDialog = ({ onClose }: { onClose: () => void }) => {
       testId="help"
       footer={
         <Button onClick={() => setPrefs({ shortcuts: !shortcuts })}>
-          {shortcuts ? 'Switch single keys off' : 'Switch single keys on'}
+          {shortcuts ? 'Turn off single-key shortcuts' : 'Turn on single-key shortcuts'}
         </Button>
       }
     >
@@ -42,18 +42,16 @@ export const HelpDialog = ({ onClose }: { onClose: () => void }) => {
             <dd>{what}</dd>
           </Fragment>
         ))}
-        {placesOf(me)
-          .flat()
-          .map(place => (
-            <Fragment key={place.key}>
-              <dt>
-                <kbd>g {place.key}</kbd>
-              </dt>
-              <dd>{place.name}</dd>
-            </Fragment>
-          ))}
+        {placesOf(me).map(place => (
+          <Fragment key={place.key}>
+            <dt>
+              <kbd>g {place.key}</kbd>
+            </dt>
+            <dd>{place.name}</dd>
+          </Fragment>
+        ))}
       </dl>
-      {!shortcuts && <p className="muted">Single keys are off; Ctrl K, the arrows, Enter and Esc still work.</p>}
+      {!shortcuts && <p className="muted">Single-key shortcuts are off. Ctrl K, the arrows, Enter and Esc still work.</p>}
     </Dialog>
   )
 }

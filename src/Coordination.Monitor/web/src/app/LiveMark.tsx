@@ -19,16 +19,16 @@ export const LiveMark = () => {
       : kind === 'old'
         ? `Data ${age(ageMs)} old`
         : kind === 'paused'
-          ? `Paused${live.missed ? ' · changes wait' : ''}`
+          ? `Paused${live.missed ? ' · updates paused' : ''}`
           : kind === 'connecting'
             ? 'Connecting'
-            : `Broken · again in ${left} s`
+            : `Disconnected · retry in ${left} s`
   return (
     <div
       className={css.live}
       data-kind={kind}
       data-testid="live"
-      title={kind === 'broken' ? 'The stream of changes is broken; what is shown is kept' : 'Age of the data shown'}
+      title={kind === 'broken' ? 'The live connection is lost. The page keeps the last data it received' : 'Age of the data shown'}
     >
       <span className={css.dot} aria-hidden="true" />
       <span className={css.liveText}>{text}</span>
@@ -41,8 +41,8 @@ export const LiveMark = () => {
         small
         look="quiet"
         icon={live.paused ? 'play' : 'pause'}
-        aria-label={live.paused ? 'Resume live changes' : 'Pause live changes'}
-        title={live.paused ? 'Resume live changes' : 'Pause live changes'}
+        aria-label={live.paused ? 'Resume live updates' : 'Pause live updates'}
+        title={live.paused ? 'Resume live updates' : 'Pause live updates'}
         aria-pressed={live.paused}
         onClick={togglePause}
       />

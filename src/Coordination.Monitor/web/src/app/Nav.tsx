@@ -1,64 +1,73 @@
-import { useEffect, useRef } from 'react'
 import { Link, useLocation } from 'wouter'
 import { useMe } from '../api/queries'
+import type { NavCounts } from '../api/types'
 import { useLivePart } from '../live/store'
+import control from '../ui/control.module.css'
 import { compact } from '../ui/format'
 import { Icon } from '../ui/Icon'
-import { placesOf, type Place } from './places'
+import { entriesOf, isAt, type Place } from './places'
 import css from './shell.module.css'
 
-const NavLink = ({ place, current }: { place: Place; current: boolean }) => {
-  const nav = useLivePart(live => live.nav)
-  const [needs, what] = nav && place.needs ? place.needs(nav) : [0, '']
-  return (
-    <li>
-      <Link
-        href={place.href}
-        aria-current={current ? 'page' : undefined}
-        className={css.navLink}
-        title={place.name}
-        data-testid={`nav-${place.name.toLowerCase().replace(' ', '-')}`}
-      >
-        <Icon name={place.icon} />
-        <span className={css.navName}>{place.name}</span>
-        {needs > 0 && (
-          <span className={css.navCount} title={`${needs} ${what}`}>
-            {compact(needs)}
-            <span className="visually-hidden"> {what}</span>
-          </span>
-        )}
-      </Link>
-    </li>
-  )
-}
+const pendingIn = (tabs: readonly Place[], nav: NavCounts | null): number =>
+  nav ? tabs.reduce((sum, tab) => sum + (tab.pending?.(nav) ?? 0), 0) : 0
+const idOf = (name: string): string => name.toLowerCase().replace(' ', '-')
 
 export const Nav = () => {
   const [location] = useLocation()
-  const nav = useRef<HTMLElement>(null)
   const { data: me } = useMe()
-  // In a narrow window it is a row that is longer than the window.
-  useEffect(() => {
-    const show = () => {
-      const current = nav.current?.querySelector<HTMLElement>('[aria-current]')
-      if (current) nav.current?.scrollTo({ left: current.offsetLeft - (nav.current.clientWidth - current.offsetWidth) / 2 })
-    }
-    show()
-    addEventListener('resize', show)
-    return () => removeEventListener('resize', show)
-  }, [location])
+  const nav = useLivePart(live => live.nav)
   return (
-    <nav ref={nav} className={css.nav} aria-label="Pages">
-      {placesOf(me).map((group, index) => (
-        <ul key={index}>
-          {group.map(place => (
-            <NavLink
-              key={place.href}
-              place={place}
-              current={place.href === '/' ? location === '/' : location === place.href || location.startsWith(`${place.href}/`)}
-            />
-          ))}
-        </ul>
-      ))}
+    <nav className={css.nav} aria-label="Pages">
+      <ul>
+        {entriesOf(me).map(({ name, icon, tabs }) => {
+          const pending = pendingIn(tabs, nav)
+          return (
+            <li key={name}>
+              <Link
+                href={tabs[0]?.href ?? '/'}
+                aria-current={tabs.some(tab => isAt(tab, location)) ? 'page' : undefined}
+                className={css.navLink}
+                title={name}
+                data-testid={`nav-${idOf(name)}`}
+              >
+                <Icon name={icon} />
+                <span className={css.navName}>{name}</span>
+                {pending > 0 && (
+                  <span className={css.navCount} title={`${pending} waiting for a person`} data-testid="badge">
+                    {compact(pending)}
+                    <span className="visually-hidden"> waiting for a person</span>
+                  </span>
+                )}
+              </Link>
+            </li>
+          )
+        })}
+      </ul>
     </nav>
+  )
+}
+
+/** The tabs of the current entry. Detail pages have a breadcrumb instead. */
+export const Tabs = () => {
+  const [location] = useLocation()
+  const { data: me } = useMe()
+  const nav = useLivePart(live => live.nav)
+  const entry = entriesOf(me).find(({ tabs }) => tabs.length > 1 && tabs.some(tab => tab.href === location))
+  return (
+    entry && (
+      <nav className={`${control.tabs} ${css.tabs}`} aria-label={`Tabs of ${entry.name}`}>
+        {entry.tabs.map(tab => (
+          <Link
+            key={tab.href}
+            href={tab.href}
+            aria-current={tab.href === location ? 'page' : undefined}
+            data-testid={`page-${idOf(tab.name)}`}
+          >
+            {tab.name}
+            {pendingIn([tab], nav) > 0 && <span className="muted">({compact(pendingIn([tab], nav))})</span>}
+          </Link>
+        ))}
+      </nav>
+    )
   )
 }

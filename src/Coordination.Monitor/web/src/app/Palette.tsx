@@ -44,7 +44,7 @@ export const Palette = ({ onClose }: { onClose: () => void }) => {
     navigate(href)
   }
   const find = async () => {
-    setNote('Looking…')
+    setNote('Searching…')
     try {
       const href = await whereIs(words)
       if (href) open(href)
@@ -56,11 +56,10 @@ export const Palette = ({ onClose }: { onClose: () => void }) => {
   const items: Item[] = [
     ...(looksLikeId(words) ? [{ name: `Open ${words}`, icon: 'link' as const, go: () => void find() }] : []),
     ...placesOf(me)
-      .flat()
-      .filter(place => place.name.toLowerCase().includes(words.toLowerCase()))
+      .filter(place => `${place.name} ${place.also ?? ''}`.toLowerCase().includes(words.toLowerCase()))
       .map(place => ({ name: place.name, icon: place.icon, keys: `g ${place.key}`, go: () => open(place.href) })),
     ...('voters calibration'.includes(words.toLowerCase()) && words
-      ? [{ name: 'Calibration of voters', icon: 'vote' as const, go: () => open('/consensus/voters') }]
+      ? [{ name: 'Voter calibration', icon: 'vote' as const, go: () => open('/consensus/voters') }]
       : []),
     ...(words && !looksLikeId(words)
       ? [{ name: `Search runs for “${words}”`, icon: 'search' as const, go: () => open(`/runs?q=${encodeURIComponent(words)}`) }]
@@ -87,7 +86,7 @@ export const Palette = ({ onClose }: { onClose: () => void }) => {
           aria-controls="palette-list"
           aria-activedescendant={items[current] ? `palette-${current}` : undefined}
           aria-label="Page, id or query"
-          placeholder="A page, any id, or words to search runs for"
+          placeholder="Enter a page name, an id or search terms"
           value={text}
           onChange={event => {
             setText(event.target.value)

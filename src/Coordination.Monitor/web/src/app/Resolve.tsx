@@ -18,9 +18,9 @@ export const Resolve = ({ params }: { params: Record<string, string | undefined>
     if (href) navigate(href, { replace: true })
   }, [href, navigate])
   return (
-    <Page title="Looking it up">
-      <View query={query} what="where this leads">
-        {() => <p>One moment.</p>}
+    <Page title="Opening the link">
+      <View query={query} what="the target of this link">
+        {() => <p>Redirecting…</p>}
       </View>
     </Page>
   )

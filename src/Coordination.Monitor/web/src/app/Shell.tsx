@@ -10,15 +10,15 @@ import { Announcer } from './Announcer'
 import { Boundary } from './Boundary'
 import { Header } from './Header'
 import { HelpDialog } from './HelpDialog'
-import { Nav } from './Nav'
+import { Nav, Tabs } from './Nav'
 import { Palette } from './Palette'
 import { routes } from './routes'
 import css from './shell.module.css'
 import { useShortcuts } from './shortcuts'
 
 const NotFound = () => (
-  <Page title="No such page">
-    <Empty icon="search" title="There is no such page">
+  <Page title="Page not found">
+    <Empty icon="search" title="This page does not exist">
       <p>The link may be incomplete. Ctrl K finds runs, ballots and messages by id.</p>
     </Empty>
   </Page>
@@ -64,34 +64,37 @@ export const Shell = () => {
       <Header onPalette={() => setOpen('palette')} onHelp={() => setOpen('help')} />
       <Stopped />
       <Nav />
-      <main id="main" ref={main} tabIndex={-1} className={css.main}>
-        <Boundary at={location}>
-          <Suspense
-            fallback={
-              <div className={css.wait}>
-                <Loading rows={8} />
-              </div>
-            }
-          >
-            <Switch>
-              {/* The first page is of all work: whoever is kept to some tenants begins with their runs. */}
-              {me?.tenants && (
-                <Route path="/">
-                  <Redirect to="/runs" replace />
+      <div className={css.content}>
+        <Tabs />
+        <main id="main" ref={main} tabIndex={-1} className={css.main}>
+          <Boundary at={location}>
+            <Suspense
+              fallback={
+                <div className={css.wait}>
+                  <Loading rows={8} />
+                </div>
+              }
+            >
+              <Switch>
+                {/* The first page is of all work: whoever is kept to some tenants begins with their runs. */}
+                {me?.tenants && (
+                  <Route path="/">
+                    <Redirect to="/runs" replace />
+                  </Route>
+                )}
+                {routes.map(([pattern, Component]) => (
+                  <Route key={pattern} path={pattern}>
+                    {params => <Component key={place} params={params as Record<string, string | undefined>} />}
+                  </Route>
+                ))}
+                <Route>
+                  <NotFound />
                 </Route>
-              )}
-              {routes.map(([pattern, Component]) => (
-                <Route key={pattern} path={pattern}>
-                  {params => <Component key={place} params={params as Record<string, string | undefined>} />}
-                </Route>
-              ))}
-              <Route>
-                <NotFound />
-              </Route>
-            </Switch>
-          </Suspense>
-        </Boundary>
-      </main>
+              </Switch>
+            </Suspense>
+          </Boundary>
+        </main>
+      </div>
       <Announcer />
       <OperationHost />
       {open === 'palette' && <Palette onClose={() => setOpen(null)} />}

@@ -8,7 +8,7 @@ export const SignedOut = () => {
   return (
     <main className={css.signedOut} data-testid="signed-out">
       <h1>You are signed out</h1>
-      <p>The session has ended or was never begun. Sign in again to come back to where you were.</p>
+      <p>Your session has expired, or you have not signed in. Sign in to return to this page.</p>
       <a
         className={buttonClass('primary')}
         href={globalThis.location.href}

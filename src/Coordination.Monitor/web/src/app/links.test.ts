@@ -478,7 +478,7 @@ describe('other lists', () => {
       html(createElement(EffectsPage, { params: {} }), [['effects', path, { pages: [{ rows, next: null }], pageParams: [null] }]], at)
     expect(linksOf(page('/effects', '/', [effect]))).toEqual(['/audit?kind=effect.resolve', `/runs/${runId}/effects`])
     expect(page('/effects?status=succeeded&q=order+17', '/?status=succeeded&find=order+17', [effect])).toContain('refund')
-    expect(page('/effects?q=x', '/?find=x', [])).toContain('No effect fits')
+    expect(page('/effects?q=x', '/?find=x', [])).toContain('No effect matches')
     const row = {
       id: 1,
       at: time,

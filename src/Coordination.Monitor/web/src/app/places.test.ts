@@ -3,10 +3,7 @@ import type { Me } from '../api/types'
 import { allPlaces, placesOf } from './places'
 
 const me = (tenants: string[] | null) => ({ tenants }) as Me
-const hrefs = (who: Me | undefined) =>
-  placesOf(who)
-    .flat()
-    .map(place => place.href)
+const hrefs = (who: Me | undefined) => placesOf(who).map(place => place.href)
 
 describe('the pages', () => {
   it('are all there for whoever sees all work', () => {

@@ -1,78 +1,74 @@
 import type { Me, NavCounts } from '../api/types'
-import { plural } from '../ui/format'
 import type { IconName } from '../ui/Icon'
 
+/** A page that the navigation, the palette and the `g` keys lead to. */
 export interface Place {
   href: string
   name: string
   icon: IconName
   key: string
-  /** What of it needs a person. */ needs?: (nav: NavCounts) => readonly [count: number, what: string]
+  /** Earlier names and synonyms, for the palette. */ also?: string
+  /** How many of its items wait for a person. */ pending?: (nav: NavCounts) => number
+  /** It filters by tenant, so users who are restricted to tenants may open it. */ byTenant?: boolean
 }
 
-/** The navigation, the palette and the `g` keys are one list. */
-export const places: readonly (readonly Place[])[] = [
-  [
-    {
-      href: '/',
-      name: 'Overview',
-      icon: 'home',
-      key: 'o',
-      needs: nav => [nav.attention, nav.attention === 1 ? 'needs attention' : 'need attention'],
-    },
-    {
-      href: '/decisions',
-      name: 'Decisions',
-      icon: 'person',
-      key: 'n',
-      needs: nav => [nav.ballots + nav.questions + nav.effects, 'waiting for a person’s word'],
-    },
-    {
-      href: '/runs',
-      name: 'Runs',
-      icon: 'list',
-      key: 'r',
-      needs: nav => [
-        nav.stuck + nav.questions,
-        `stuck or waiting for an answer (${nav.stuck} stuck, ${plural(nav.questions, 'question')})`,
-      ],
-    },
-    {
-      href: '/consensus',
-      name: 'Consensus',
-      icon: 'vote',
-      key: 'c',
-      needs: nav => [nav.ballots, nav.ballots === 1 ? 'ballot waits for people' : 'ballots wait for people'],
-    },
-    {
-      href: '/effects',
-      name: 'Effects',
-      icon: 'bolt',
-      key: 'e',
-      needs: nav => [nav.effects, nav.effects === 1 ? 'effect in doubt' : 'effects in doubt'],
-    },
-    {
-      href: '/dead-letters',
-      name: 'Dead letters',
-      icon: 'tomb',
-      key: 'd',
-      needs: nav => [nav.deadLetters, nav.deadLetters === 1 ? 'dead letter parked' : 'dead letters parked'],
-    },
-  ],
-  [
-    { href: '/timers', name: 'Timers', icon: 'timer', key: 't' },
-    { href: '/flow', name: 'Flow', icon: 'flow', key: 'f' },
-    { href: '/agents', name: 'Agents', icon: 'agents', key: 'a' },
-  ],
-  [
-    { href: '/operations', name: 'Actions', icon: 'ops', key: 'p' },
-    { href: '/audit', name: 'Audit', icon: 'audit', key: 'u' },
-    { href: '/settings', name: 'Settings', icon: 'gear', key: 's' },
-  ],
-]
-export const allPlaces = places.flat()
+/** An entry of the navigation. A new feature adds a tab to an entry, not an entry. */
+export interface Entry {
+  name: string
+  icon: IconName
+  tabs: readonly Place[]
+}
 
-/** What shows the work of some tenants alone where somebody is kept to them; the other pages are closed to them. */
-const ofTenants: readonly string[] = ['/decisions', '/runs', '/consensus', '/effects', '/settings']
-export const placesOf = (me: Me | undefined): readonly (readonly Place[])[] =>
-  me?.tenants ? places.map(group => group.filter(place => ofTenants.includes(place.href))).filter(group => group.length > 0) : places
+const entries: readonly Entry[] = [
+  { name: 'Overview', icon: 'home', tabs: [{ href: '/', name: 'Overview', icon: 'home', key: 'o' }] },
+  {
+    name: 'Inbox',
+    icon: 'inbox',
+    tabs: [
+      {
+        href: '/decisions',
+        name: 'Decisions',
+        icon: 'person',
+        key: 'n',
+        also: 'inbox approvals',
+        pending: nav => nav.ballots + nav.questions + nav.effects,
+        byTenant: true,
+      },
+      { href: '/dead-letters', name: 'Dead letters', icon: 'tomb', key: 'd', pending: nav => nav.deadLetters },
+    ],
+  },
+  {
+    name: 'Runs',
+    icon: 'list',
+    tabs: [
+      { href: '/runs', name: 'Runs', icon: 'list', key: 'r', byTenant: true },
+      { href: '/consensus', name: 'Ballots', icon: 'vote', key: 'c', also: 'consensus', byTenant: true },
+      { href: '/effects', name: 'Effects', icon: 'bolt', key: 'e', byTenant: true },
+    ],
+  },
+  { name: 'Agents', icon: 'agents', tabs: [{ href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' }] },
+  { name: 'Spend', icon: 'coin', tabs: [{ href: '/spend', name: 'Spend', icon: 'coin', key: 'm', also: 'usage cost tokens' }] },
+  {
+    name: 'System',
+    icon: 'ops',
+    tabs: [
+      { href: '/flow', name: 'Queues', icon: 'flow', key: 'f', also: 'system flow outbox' },
+      { href: '/timers', name: 'Timers', icon: 'timer', key: 't' },
+      { href: '/notices', name: 'Notifications', icon: 'warn', key: 'w', also: 'notices webhooks' },
+      { href: '/audit', name: 'Audit log', icon: 'audit', key: 'u' },
+      { href: '/operations', name: 'Operations', icon: 'ops', key: 'p', also: 'actions' },
+    ],
+  },
+]
+/** It is in the user menu. */
+const settings: Place = { href: '/settings', name: 'Settings', icon: 'gear', key: 's' }
+
+export const entriesOf = (me: Me | undefined): readonly Entry[] =>
+  me?.tenants
+    ? entries.map(entry => ({ ...entry, tabs: entry.tabs.filter(tab => tab.byTenant) })).filter(entry => entry.tabs.length > 0)
+    : entries
+export const placesOf = (me: Me | undefined): readonly Place[] => [...entriesOf(me).flatMap(entry => entry.tabs), settings]
+export const allPlaces = placesOf(undefined)
+
+/** Whether an address is this page or one below it. */
+export const isAt = (place: Place, location: string): boolean => location === place.href || location.startsWith(`${place.href}/`)

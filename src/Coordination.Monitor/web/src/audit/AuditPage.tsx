@@ -19,22 +19,22 @@ export const AuditPage = (_: { params: Record<string, string | undefined> }) => 
   const query = usePages<Audit>('operations', `/audit${queryString({ actor, kind, run: whole ? run : null })}`)
   const filtered = actor !== '' || kind !== '' || run !== ''
   return (
-    <Page title="Audit" note="Who did what, why, and what came of it; refused and forbidden too">
+    <Page title="Audit log" note="Every action with its user, reason and outcome, including refused and forbidden attempts">
       <div className="row">
         <label className="row">
-          Who{' '}
+          User{' '}
           <input
             className={control.input}
             style={{ width: 180 }}
-            placeholder="the whole name"
+            placeholder="Exact user name"
             value={actor}
             onChange={event => set({ actor: event.target.value })}
           />
         </label>
         <label className="row">
-          What{' '}
+          Action{' '}
           <select className={control.input} style={{ width: 190 }} value={kind} onChange={event => set({ kind: event.target.value })}>
-            <option value="">Everything</option>
+            <option value="">All actions</option>
             {Object.entries(kinds).map(([key, words]) => (
               <option key={key} value={key}>
                 {words.verb} ({key})
@@ -47,30 +47,30 @@ export const AuditPage = (_: { params: Record<string, string | undefined> }) => 
           <input
             className={`${control.input} mono`}
             style={{ width: 300 }}
-            placeholder="the whole id"
+            placeholder="Full run id"
             aria-invalid={(run !== '' && !whole) || undefined}
             value={run}
             onChange={event => set({ run: event.target.value.trim() })}
           />
         </label>
-        {run !== '' && !whole && <span className="muted">It takes the whole id of a run: 36 characters.</span>}
+        {run !== '' && !whole && <span className="muted">Enter the full run id (36 characters).</span>}
         {filtered && (
           <Button icon="cross" look="quiet" onClick={() => set({ actor: null, kind: null, run: null })}>
             Clear
           </Button>
         )}
       </div>
-      <View query={query} what="the audit">
+      <View query={query} what="the audit log">
         {data => {
           const rows = data.pages.flatMap(page => page.rows)
           return rows.length === 0 ? (
             filtered ? (
-              <Empty icon="search" title="Nothing fits this filter">
-                <Button onClick={() => set({ actor: null, kind: null, run: null })}>Show everything</Button>
+              <Empty icon="search" title="No entry matches this filter">
+                <Button onClick={() => set({ actor: null, kind: null, run: null })}>Show all entries</Button>
               </Empty>
             ) : (
-              <Empty icon="audit" title="Nobody did anything yet">
-                <p>Every action and every reading of hidden contents is written down here.</p>
+              <Empty icon="audit" title="The audit log is empty">
+                <p>Every action and every read of a payload is recorded here.</p>
               </Empty>
             )
           ) : (

@@ -34,17 +34,17 @@ const named = (row: AuditRow) => {
 
 export const AuditTable = ({ rows, inRun = false }: { rows: readonly AuditRow[]; inRun?: boolean }) => (
   <Table
-    label="Audit"
+    label="Audit log"
     testId="audit"
     rows={rows}
     id={row => row.id}
     copy={row => String(row.id)}
     tone={row => (row.outcome === 'done' ? undefined : row.outcome === 'refused' ? 'warn' : 'bad')}
     columns={[
-      { key: 'at', head: 'At', cell: row => <When at={row.at} /> },
+      { key: 'at', head: 'Time', cell: row => <When at={row.at} /> },
       {
         key: 'actor',
-        head: 'Who',
+        head: 'User',
         cell: row => (
           <>
             <Untrusted text={row.actor} line />
@@ -63,7 +63,7 @@ export const AuditTable = ({ rows, inRun = false }: { rows: readonly AuditRow[];
       { key: 'outcome', head: 'Outcome', cell: row => <Chip mark={outcomes[row.outcome] ?? unknownMark(row.outcome)} /> },
       {
         key: 'what',
-        head: 'What',
+        head: 'Action',
         cell: row => (
           <>
             <code className="nowrap">{revealedText(row.kind)}</code>
@@ -77,7 +77,7 @@ export const AuditTable = ({ rows, inRun = false }: { rows: readonly AuditRow[];
       },
       {
         key: 'reason',
-        head: 'Why',
+        head: 'Reason',
         wide: true,
         cell: row => (
           <>
@@ -100,7 +100,7 @@ export const AuditTable = ({ rows, inRun = false }: { rows: readonly AuditRow[];
       },
       {
         key: 'links',
-        head: 'Where',
+        head: 'Links',
         nowrap: true,
         cell: row => {
           const links = [

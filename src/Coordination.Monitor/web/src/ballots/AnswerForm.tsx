@@ -9,7 +9,9 @@ import control from '../ui/control.module.css'
 import { Icon } from '../ui/Icon'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
+import { unseen } from './approval'
 import css from './ballots.module.css'
+import { Stakes } from './Stakes'
 import { followsOf } from './words'
 
 const none = '\u0000none'
@@ -21,7 +23,7 @@ const Given = ({ person, option, note, at }: { person: string; option: string | 
     <p className="row">
       <Icon name="check" />
       <span>
-        <strong>{option === null ? 'None of them' : <Untrusted text={option} />}</strong>, by <Untrusted text={person} />
+        <strong>{option === null ? 'None of these options' : <Untrusted text={option} />}</strong>, by <Untrusted text={person} />
         {at && (
           <>
             , <When at={at} />
@@ -34,7 +36,9 @@ const Given = ({ person, option, note, at }: { person: string; option: string | 
         <Untrusted text={note} />
       </p>
     )}
-    <p className="muted">{at ? 'It is recorded and counts; one answer a person.' : 'It is on its way and will be recorded in a moment.'}</p>
+    <p className="muted">
+      {at ? 'Your answer is recorded. Each person can answer once.' : 'Your answer was submitted and will be recorded shortly.'}
+    </p>
     <NextDecision />
   </div>
 )
@@ -49,7 +53,8 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
   const roleWhy = useRoleWhy('approver')
   const { ballot } = detail
   const offer = detail.actions.find(item => item.kind === 'ballot.answer')
-  const why = offer ? (offer.enabled ? null : (offer.why ?? 'Not possible now.')) : roleWhy
+  const why = offer ? (offer.enabled ? null : (offer.why ?? 'This action is not available now.')) : roleWhy
+  const hidden = unseen(detail, choice)
   const several = (ballot.people ?? 1) > 1
   const own = detail.answers.find(
     answer => answer.refusal === null && me !== undefined && answer.person.trim().toLowerCase() === me.user.trim().toLowerCase(),
@@ -67,7 +72,7 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
       data-testid="answer-form"
       onSubmit={event => {
         event.preventDefault()
-        if (why || !choice) return
+        if (why || hidden || !choice) return
         const option = choice === none ? null : choice
         operate({
           kind: 'ballot.answer',
@@ -76,21 +81,24 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
           reason: note,
           onDone: () => setSent({ option, note }),
           about: (
-            <>
-              You answer <strong>{option === null ? 'none of them' : <Untrusted text={option} />}</strong>
-              {follows(option) ? (
-                <>
-                  .{' '}
-                  <strong className={css.follows}>
-                    <Untrusted text={follows(option)} />
-                  </strong>
-                </>
-              ) : option === null ? (
-                ': no option is carried out.'
-              ) : (
-                '.'
-              )}
-            </>
+            <div className="stack">
+              <p>
+                You answer <strong>{option === null ? 'none of these options' : <Untrusted text={option} />}</strong>
+                {follows(option) ? (
+                  <>
+                    .{' '}
+                    <strong className={css.follows}>
+                      <Untrusted text={follows(option)} />
+                    </strong>
+                  </>
+                ) : option === null ? (
+                  ': no option is carried out.'
+                ) : (
+                  '.'
+                )}
+              </p>
+              <Stakes detail={detail} />
+            </div>
           ),
         })
       }}
@@ -98,7 +106,7 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
       <h2>Your answer</h2>
       {ballot.people !== null && ballot.status === 'people' && (
         <p className="muted">
-          {several ? `${ballot.people} people have to agree` : 'One person decides'}
+          {several ? `${ballot.people} people must agree` : 'One person decides'}
           {detail.answers.length > 0 && `; ${detail.answers.length} answered so far`}.
         </p>
       )}
@@ -113,7 +121,7 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
               <strong>
                 <Untrusted text={option.name} />
               </strong>
-              {option.safe && <div className="muted">the safe one</div>}
+              {option.safe && <div className="muted">The safe option</div>}
               {follows(option.name) && (
                 <div className="muted">
                   <Untrusted text={follows(option.name)} />
@@ -125,9 +133,9 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
         <label className={control.choice}>
           <input type="radio" name={name} checked={choice === none} onChange={() => setChoice(none)} />
           <span>
-            <strong>None of them</strong>
+            <strong>None of these options</strong>
             <div className="muted">
-              <Untrusted text={follows(null) ?? 'Nothing of this is done, and whoever asked is told so.'} />
+              <Untrusted text={follows(null) ?? 'No option is carried out, and the requester is notified.'} />
             </div>
           </span>
         </label>
@@ -139,13 +147,19 @@ export const AnswerForm = ({ detail }: { detail: BallotDetail }) => {
           value={note}
           disabled={why !== null}
           onChange={event => setNote(event.target.value)}
-          placeholder="Why, for the record"
+          placeholder="Your reason, recorded with the ballot"
         />
       </label>
-      <Button type="submit" look="primary" why={why ?? (choice ? null : 'Choose first.')} onClick={() => {}} data-testid="answer-submit">
+      <Button
+        type="submit"
+        look="primary"
+        why={why ?? hidden ?? (choice ? null : 'Choose an option first.')}
+        onClick={() => {}}
+        data-testid="answer-submit"
+      >
         Answer…
       </Button>
-      {why && <p className="muted">{why}</p>}
+      {(why ?? hidden) && <p className="muted">{why ?? hidden}</p>}
     </form>
   )
 }

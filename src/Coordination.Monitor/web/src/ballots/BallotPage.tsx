@@ -4,8 +4,9 @@ import type { BallotDetail, OptionView } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Chip, Tag } from '../ui/Chip'
 import { Id } from '../ui/Copy'
-import { plural, pretty, withCents } from '../ui/format'
+import { plural } from '../ui/format'
 import { Icon } from '../ui/Icon'
+import { Json } from '../ui/Json'
 import { ballotMark } from '../ui/marks'
 import { Facts, Page, Panel, Section } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
@@ -32,14 +33,12 @@ const Option = ({ option, chosen }: { option: OptionView; chosen: boolean }) => 
     {option.argumentsHidden ? (
       <p className="muted row">
         <Icon name="lock" />
-        What it would do exactly is hidden; it needs the role payload reader.
+        Reading the arguments requires the payload-reader role.
       </p>
     ) : option.arguments === null || option.arguments === undefined ? (
-      <p className="muted">It does nothing by itself.</p>
+      <p className="muted">This option has no arguments.</p>
     ) : (
-      <pre tabIndex={0} role="group" aria-label={`What ${revealedText(option.name)} would do`}>
-        <Untrusted text={withCents(pretty(option.arguments))} mono max={1_200} />
-      </pre>
+      <Json value={option.arguments} label={`Arguments of ${revealedText(option.name)}`} max={1_200} />
     )}
   </div>
 )
@@ -71,7 +70,7 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
           </p>
           <Facts
             items={[
-              ['Asked by', <Untrusted text={ballot.requester} line />],
+              ['Requester', <Untrusted text={ballot.requester} line />],
               [
                 'Policy',
                 <>
@@ -88,7 +87,7 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
               ballot.decidedAt
                 ? ['Decided', <When at={ballot.decidedAt} />]
                 : ballot.endsAt !== null && ['Closes', <Until at={ballot.endsAt} />],
-              detail.reported !== null && ['Turned out right', <Untrusted text={detail.reported} />],
+              detail.reported !== null && ['Correct option', <Untrusted text={detail.reported} />],
             ]}
           />
           <Decision detail={detail} />
@@ -103,7 +102,7 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
             </div>
           )}
         </div>
-        <Section title="What each option would do" id="options" note="from the request, before anyone's opinion">
+        <Section title="Options" id="options" note="as submitted by the requester">
           <div className={css.options}>
             {detail.options.map(option => (
               <Option key={option.name} option={option} chosen={option.name === ballot.option} />
@@ -112,16 +111,14 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
           {detail.subjectHidden ? (
             <p className="muted row">
               <Icon name="lock" />
-              The subject is hidden; it needs the role payload reader.
+              Reading the subject requires the payload-reader role.
             </p>
           ) : (
             detail.subject !== null &&
             detail.subject !== undefined && (
               <details>
-                <summary>The subject as it was asked</summary>
-                <pre tabIndex={0} role="group" aria-label="The subject">
-                  <Untrusted text={withCents(pretty(detail.subject))} mono max={2_000} />
-                </pre>
+                <summary>Subject of the ballot</summary>
+                <Json value={detail.subject} label="The subject" max={2_000} />
               </details>
             )
           )}
@@ -131,12 +128,12 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
             </p>
           )}
         </Section>
-        <Section title="Count" id="count" note={<Untrusted text={detail.rule} />} actions={<TwinToggle diagram="bar" />}>
+        <Section title="Tally" id="count" note={<Untrusted text={detail.rule} />} actions={<TwinToggle diagram="bar" />}>
           {detail.sealed ? (
             <Panel>
               <div className="row">
                 <Icon name="lock" />
-                Sealed until it is decided: {ballot.voters} voters are asked.
+                The votes of the {ballot.voters} voters are sealed until voting ends.
               </div>
             </Panel>
           ) : (
@@ -149,12 +146,12 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
         </Section>
         <div className={css.said}>
           <p className={css.saidNote}>
-            Below are the words of agents and people. They are shown as written and may be wrong, or written to persuade.
+            Agents and people wrote the text below. It is shown unchanged and may be wrong or written to persuade.
           </p>
           <Section
             title="Votes"
             id="votes-of-ballot"
-            note={detail.answers.length > 0 ? 'as they stood when people were asked; what a person answered comes last' : undefined}
+            note={detail.answers.length > 0 ? 'as cast before the escalation, followed by the answers of people' : undefined}
           >
             <VotesTable votes={detail.votes} answers={detail.answers} silent={detail.silent} sealed={detail.sealed} />
           </Section>
@@ -162,22 +159,25 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
       </div>
       <div className={css.aside}>
         {open && <AnswerForm detail={detail} />}
-        <Section
-          title="What would flip it"
-          id="flips"
-          note={detail.decision?.by === 'people' ? 'the votes, not what a person decided' : undefined}
-        >
-          <Sentences items={detail.flips} none={detail.sealed ? 'Known when the votes are.' : 'No single vote would have changed it.'} />
-        </Section>
         <Section title="Dissent" id="dissent">
           <Dissent detail={detail} />
+        </Section>
+        <Section
+          title="What would change the outcome"
+          id="flips"
+          note={detail.decision?.by === 'people' ? 'of the vote, not of the human decision' : undefined}
+        >
+          <Sentences
+            items={detail.flips}
+            none={detail.sealed ? 'This is shown when the votes are unsealed.' : 'No single vote would have changed the outcome.'}
+          />
         </Section>
         <Section title="Record" id="record">
           {detail.record.fault ? (
             <Panel tone="bad">
               <div className="row">
                 <Icon name="warn" />
-                <strong>The record is broken</strong>
+                <strong>The record failed verification</strong>
               </div>
               <Untrusted text={detail.record.fault} />
             </Panel>
@@ -206,7 +206,7 @@ export const BallotPage = ({ params }: { params: Record<string, string | undefin
     <Page
       title={detail ? `Ballot: ${revealedText(detail.ballot.question).slice(0, 60)}` : 'Ballot'}
       heading="Ballot"
-      crumbs={[{ href: '/consensus', text: 'Consensus' }]}
+      crumbs={[{ href: '/consensus', text: 'Ballots' }]}
       note={
         detail && (
           <>

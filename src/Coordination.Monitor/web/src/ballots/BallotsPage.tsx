@@ -16,7 +16,7 @@ import { decidedBy } from './words'
 
 const filters: readonly (readonly [string, string])[] = [
   ['', 'All'],
-  ['people', 'Wait for people'],
+  ['people', 'Awaiting input'],
   ['voting', 'Voting'],
   ['decided', 'Decided'],
   ['refused', 'Refused'],
@@ -64,7 +64,7 @@ const BallotTable = ({ rows, label }: { rows: readonly BallotSummary[]; label: s
         cell: row => (
           <>
             <Untrusted text={row.policy} line />
-            <div className="muted" title="Tier: how much may be at stake. The higher, the more agreement the policy asks for">
+            <div className="muted" title="The risk tier. A higher tier requires more agreement">
               <Untrusted text={row.tier} line />
             </div>
           </>
@@ -72,7 +72,7 @@ const BallotTable = ({ rows, label }: { rows: readonly BallotSummary[]; label: s
       },
       { key: 'voters', head: 'Voters', align: 'end', cell: row => row.voters },
       { key: 'round', head: 'Round', align: 'end', cell: row => row.round },
-      { key: 'requester', head: 'Asked by', cell: row => <Untrusted text={row.requester} line /> },
+      { key: 'requester', head: 'Requester', cell: row => <Untrusted text={row.requester} line /> },
       { key: 'run', head: 'Run', cell: row => (row.runId ? <Link href={`/runs/${row.runId}/votes`}>open</Link> : '–') },
       { key: 'opened', head: 'Opened', align: 'end', cell: row => (row.openedAt ? <Ago at={row.openedAt} /> : '–') },
       {
@@ -91,9 +91,9 @@ export const BallotsPage = (_: { params: Record<string, string | undefined> }) =
   const query = usePages<Ballots>('ballots', `/ballots${queryString({ status })}`)
   return (
     <Page
-      title="Consensus"
-      note="Ballots of agents, and what they ask people"
-      actions={<Link href="/consensus/voters">Calibration of voters</Link>}
+      title="Ballots"
+      note="Votes among agents, and the ballots that were escalated to people"
+      actions={<Link href="/consensus/voters">Voter calibration</Link>}
     >
       <span className={control.segments} role="group" aria-label="Ballots shown" style={{ justifySelf: 'start' }}>
         {filters.map(([key, name]) => (
@@ -115,19 +115,19 @@ export const BallotsPage = (_: { params: Record<string, string | undefined> }) =
                 </button>
               </Empty>
             ) : (
-              <Empty icon="vote" title="No ballot yet">
-                <p>One opens when a step of a plan names an electorate, or an agent asks for a decision.</p>
+              <Empty icon="vote" title="No ballots yet">
+                <p>A ballot opens when a step of a plan names voters, or when an agent requests a decision.</p>
               </Empty>
             )
           ) : (
             <div className="stack" style={{ gap: 24 }}>
               {people.length > 0 && (
-                <Section title="Waiting for people" id="people" note="only a person can decide these">
-                  <BallotTable label="Ballots that wait for people" rows={people} />
+                <Section title="Awaiting input" id="people" note="escalated for a human decision">
+                  <BallotTable label="Ballots awaiting input" rows={people} />
                 </Section>
               )}
               {rest.length > 0 && (
-                <Section title={people.length > 0 ? 'All others' : 'Ballots'} id="ballots-rest">
+                <Section title={people.length > 0 ? 'Other ballots' : 'Ballots'} id="ballots-rest">
                   <BallotTable label="Ballots" rows={rest} />
                 </Section>
               )}

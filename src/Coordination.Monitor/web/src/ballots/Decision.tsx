@@ -37,8 +37,8 @@ export const Decision = ({ detail }: { detail: BallotDetail }) => {
       </p>
       {leading !== null && decision.by !== 'votes' && (
         <p className="muted">
-          The votes had led to <Untrusted text={leading} />
-          {decision.option === leading ? ' as well' : ''}; they stand below as they stood then.
+          The vote favored <Untrusted text={leading} />
+          {decision.option === leading ? ' as well' : ''}. The votes below are unchanged.
         </p>
       )}
     </Panel>
@@ -49,12 +49,13 @@ export const Decision = ({ detail }: { detail: BallotDetail }) => {
 export const Dissent = ({ detail }: { detail: BallotDetail }) => {
   const against = detail.votes.filter(vote => vote.dissents)
   const leading = leadingOf(detail)
-  if (against.length === 0) return <p className="muted">{detail.sealed ? 'Known when the votes are.' : 'Nobody voted against it.'}</p>
+  if (against.length === 0)
+    return <p className="muted">{detail.sealed ? 'This is shown when the votes are unsealed.' : 'No voter dissented.'}</p>
   return (
     <>
       {leading !== null && (
         <p className="muted">
-          Against <Untrusted text={leading} />, which the votes led to.
+          These voters opposed <Untrusted text={leading} />, the leading option.
         </p>
       )}
       <ul className={css.list}>
@@ -65,10 +66,10 @@ export const Dissent = ({ detail }: { detail: BallotDetail }) => {
               <strong>
                 <Untrusted text={vote.voter} />
               </strong>{' '}
-              for <Untrusted text={vote.choice} />
+              voted <Untrusted text={vote.choice} />
               {vote.rationale && (
                 <>
-                  : <Untrusted text={vote.rationale} max={200} />
+                  : <Untrusted text={vote.rationale} />
                 </>
               )}
             </span>

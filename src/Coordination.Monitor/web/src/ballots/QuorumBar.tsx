@@ -11,10 +11,10 @@ import { amount, quorumOf } from './quorum'
 
 const outcomeWords: Record<string, string> = {
   decided: 'Decided',
-  split: 'No option had enough',
-  'no-quorum': 'Too few voted',
+  split: 'No option reached the threshold',
+  'no-quorum': 'No quorum',
   vetoed: 'Vetoed',
-  'dissent-escalated': 'Handed to people: an expert was against it',
+  'dissent-escalated': 'Escalated because an expert dissented',
   open: 'Open',
 }
 
@@ -23,7 +23,7 @@ export const QuorumBar = ({ round }: { round: RoundView }) => {
   const quorum = quorumOf(round)
   const needed = round.needed === null ? null : amount(round.needed, round.inHeads)
   const whole = amount(round.whole, round.inHeads)
-  const said = `${quorum.parts.map(part => `${revealedText(part.option)} ${amount(part.value, round.inHeads)}`).join(', ') || 'no votes yet'}; ${round.abstained} abstained, ${round.missing} missing; ${needed === null ? 'no quorum line' : `needs ${needed}`} of ${whole} ${quorum.unit(round.whole)}`
+  const said = `${quorum.parts.map(part => `${revealedText(part.option)} ${amount(part.value, round.inHeads)}`).join(', ') || 'no votes yet'}; ${round.abstained} abstained, ${round.missing} missing; ${needed === null ? 'no threshold' : `needs ${needed}`} of ${whole} ${quorum.unit(round.whole)}`
   return (
     <div className="stack" style={{ gap: 6 }} data-testid="quorum">
       <div className={css.roundHead}>
@@ -90,13 +90,13 @@ export const QuorumBar = ({ round }: { round: RoundView }) => {
               <Untrusted text={part.option} line />
             </strong>{' '}
             {amount(part.value, round.inHeads)} {quorum.unit(part.value)}
-            {part.option === quorum.reached && ' · enough'}
+            {part.option === quorum.reached && ' · threshold reached'}
           </span>
         ))}
         {round.abstained > 0 && <span>{round.abstained} abstained</span>}
         {round.missing > 0 && <span>{plural(round.missing, 'vote')} missing</span>}
         <span>
-          {whole} {quorum.unit(round.whole)} in all
+          {whole} {quorum.unit(round.whole)} in total
         </span>
       </div>
       {round.explanation.length > 0 && (

@@ -31,7 +31,7 @@ const Plot = ({ rows }: { rows: readonly VoterRow[] }) => {
         width={width}
         height={height}
         role="img"
-        aria-label="Share of right votes against Brier score; the table has the same numbers"
+        aria-label="Accuracy by Brier score. The table has the same numbers"
       >
         {[0, 0.25, 0.5, 0.75, 1].map(share => (
           <g key={share}>
@@ -51,7 +51,7 @@ const Plot = ({ rows }: { rows: readonly VoterRow[] }) => {
           guessing
         </text>
         <text x={left + 6} y={height - bottom - 6}>
-          share that was right, against Brier
+          accuracy by Brier score
         </text>
         {rows
           .filter(row => row.judged > 0)
@@ -64,7 +64,7 @@ const Plot = ({ rows }: { rows: readonly VoterRow[] }) => {
               r={4 + 6 * Math.sqrt(row.judged / most)}
               fillOpacity={0.75}
             >
-              <title>{`${revealedText(row.voter)} in ${revealedText(row.domain)}: ${row.correct} of ${row.judged} right, Brier ${decimal(row.brier)}`}</title>
+              <title>{`${revealedText(row.voter)} in ${revealedText(row.domain)}: ${row.correct} of ${row.judged} correct, Brier ${decimal(row.brier)}`}</title>
             </circle>
           ))}
       </svg>
@@ -78,9 +78,9 @@ export const VotersPage = (_: { params: Record<string, string | undefined> }) =>
   const wanted = useDeferredValue(find.toLowerCase())
   return (
     <Page
-      title="Calibration of voters"
-      crumbs={[{ href: '/consensus', text: 'Consensus' }]}
-      note="How far a voter's confidence can be believed"
+      title="Voter calibration"
+      crumbs={[{ href: '/consensus', text: 'Ballots' }]}
+      note="How well each voter’s confidence predicts the correct option"
       actions={<TwinToggle diagram="plot" />}
     >
       <View query={query} what="the voters">
@@ -89,15 +89,15 @@ export const VotersPage = (_: { params: Record<string, string | undefined> }) =>
             .filter(row => `${row.voter} ${row.domain} ${row.tenant}`.toLowerCase().includes(wanted))
             .toSorted((a, b) => a.brier - b.brier)
           return data.rows.length === 0 ? (
-            <Empty icon="vote" title="No vote was judged yet">
-              <p>Report what turned out right on a decided ballot, and its voters appear here.</p>
+            <Empty icon="vote" title="No votes have been scored yet">
+              <p>Report the correct option of a decided ballot, and its voters appear here.</p>
             </Empty>
           ) : (
             <div className="stack">
               {!textTwin && <Plot rows={rows} />}
               <p className="muted">
-                Brier: the mean square of confidence against what happened. 0 is perfect, 0.25 is guessing; larger circles were judged more
-                often.
+                The Brier score is the mean squared error of a voter’s confidence: 0 is perfect and 0.25 is guessing. Larger circles have
+                more scored votes.
               </p>
               <input
                 type="search"
@@ -118,10 +118,10 @@ export const VotersPage = (_: { params: Record<string, string | undefined> }) =>
                   { key: 'voter', head: 'Voter', cell: row => <Untrusted text={row.voter} line /> },
                   { key: 'domain', head: 'Domain', cell: row => <Untrusted text={row.domain} line /> },
                   { key: 'tenant', head: 'Tenant', cell: row => <Untrusted text={row.tenant} line /> },
-                  { key: 'judged', head: 'Judged', align: 'end', cell: row => row.judged },
+                  { key: 'judged', head: 'Scored votes', align: 'end', cell: row => row.judged },
                   {
                     key: 'right',
-                    head: 'Right',
+                    head: 'Accuracy',
                     wide: true,
                     cell: row => <Meter value={row.judged === 0 ? 0 : row.correct / row.judged} />,
                   },

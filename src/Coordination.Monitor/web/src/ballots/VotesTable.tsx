@@ -79,7 +79,7 @@ const columns: readonly Column<Row>[] = [
         )}
       </div>
     ),
-    row => <strong style={{ fontWeight: 550 }}>{row.option === null ? 'none of them' : <Untrusted text={row.option} />}</strong>,
+    row => <strong style={{ fontWeight: 550 }}>{row.option === null ? 'none of these options' : <Untrusted text={row.option} />}</strong>,
   ),
   column('round', 'Round', row => row.round, none, { align: 'end' }),
   column('weight', 'Weight', row => (row.weight === null ? '–' : decimal(row.weight)), none, { align: 'end' }),
@@ -89,9 +89,9 @@ const columns: readonly Column<Row>[] = [
     'Brier',
     row =>
       row.brier === null ? (
-        <span title="Not judged often enough">–</span>
+        <span title="Too few scored votes">–</span>
       ) : (
-        <span title={`Over ${row.judged} judged votes; 0 is perfect, 0.25 is guessing`}>{decimal(row.brier)}</span>
+        <span title={`Over ${row.judged} scored votes; 0 is perfect, 0.25 is guessing`}>{decimal(row.brier)}</span>
       ),
     none,
     { align: 'end' },
@@ -119,7 +119,7 @@ const columns: readonly Column<Row>[] = [
   ),
   column(
     'why',
-    'Their words',
+    'Rationale',
     row => (
       <div className="stack" style={{ gap: 4 }}>
         <Untrusted text={row.rationale} max={260} none="no reason given" />
@@ -175,12 +175,12 @@ export const VotesTable = ({
 }) =>
   sealed ? (
     <Empty icon="lock" title="The votes are sealed">
-      <p>They can be read when the ballot is decided, so that nobody votes after others.</p>
+      <p>They stay hidden until voting ends, so that voters cannot influence each other.</p>
     </Empty>
   ) : (
     <>
       {votes.length + answers.length === 0 ? (
-        <Empty icon="vote" title="Nobody has voted yet" />
+        <Empty icon="vote" title="No votes yet" />
       ) : (
         <Table<Row>
           label="Votes"
@@ -195,7 +195,7 @@ export const VotesTable = ({
       {silent.length > 0 && (
         <p className="muted row">
           <Icon name="clock" />
-          Not heard from: <Untrusted text={silent.join(', ')} />
+          No vote from: <Untrusted text={silent.join(', ')} />
         </p>
       )}
     </>

@@ -6,7 +6,7 @@ import { revealedText } from '../ui/revealed'
 const deciders = new Map([
   ['votes', 'the voters'],
   ['arbiter', 'the arbiter'],
-  ['safe-option', 'the rule, which took the safe option because the voters did not decide'],
+  ['safe-option', 'the policy, which chose the safe option because the voters did not decide'],
   ['nobody', 'nobody'],
 ])
 
@@ -20,8 +20,8 @@ export const decidedBy = (ballot: Pick<BallotSummary, 'decidedBy' | 'people'>): 
 export const decisionTitle = (decision: Pick<DecisionView, 'by' | 'option'>, several: boolean): string =>
   decision.option === null
     ? decision.by === 'people'
-      ? `Turned down by ${several ? 'people' : 'a person'}: nothing may be done`
-      : 'Ended without a decision: nothing may be done'
+      ? `Rejected by ${several ? 'people' : 'a person'}: no option is carried out`
+      : 'Ended without a decision: no option is carried out'
     : `Decided by ${decidedBy({ decidedBy: decision.by, people: several ? 2 : 1 })}: `
 
 /** What an answer leads to; null where the server does not know. */

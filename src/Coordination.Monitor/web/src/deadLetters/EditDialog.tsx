@@ -53,7 +53,11 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
       void client.invalidateQueries()
       const failed = operation.items.find(item => item.status === 'failed')
       if (failed) return
-      toast(retry ? 'A new version was sent; the original is kept' : 'A new version is parked; the original is kept')
+      toast(
+        retry
+          ? 'The new version was sent. The original is retained'
+          : 'The new version was saved as a dead letter. The original is retained',
+      )
       onClose()
       const href = operation.items[0]?.href
       if (href?.startsWith('/dead-letters/m/')) navigate(href)
@@ -61,17 +65,17 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
   })
   const failure = mutation.data?.items.find(item => item.status === 'failed')
   const why = !changed
-    ? 'Nothing was changed yet.'
+    ? 'Change the message first.'
     : settled !== body || check.isFetching
-      ? 'It is being checked.'
+      ? 'The message is being validated.'
       : check.error
-        ? 'The check failed.'
+        ? 'The validation request failed.'
         : preview && preview.problems.length > 0
-          ? 'Solve the problems first.'
+          ? 'Fix the problems first.'
           : reason.trim() === ''
-            ? 'Say why first.'
+            ? 'Enter a reason first.'
             : mutation.isPending
-              ? 'On its way.'
+              ? 'The request is being sent.'
               : null
   return (
     <Dialog
@@ -84,14 +88,14 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
           <span className="grow muted">{why}</span>
           <Button onClick={onClose}>Back</Button>
           <Button look="primary" why={why} onClick={() => mutation.mutate()} data-testid="edit-submit">
-            {retry ? 'Keep and retry' : 'Keep only'}
+            {retry ? 'Save and retry' : 'Save only'}
           </Button>
         </>
       }
     >
       <div className={css.sides}>
         <div>
-          <h3>Original, kept as it is</h3>
+          <h3>Original (retained unchanged)</h3>
           <pre className={css.original} tabIndex={0} role="group" aria-label="Original body">
             <Untrusted text={original} mono max={20_000} />
           </pre>
@@ -102,7 +106,7 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
             {detail.contract && (
               <span className="muted" style={{ fontWeight: 400 }}>
                 {' '}
-                · checked against {detail.contract}
+                · validated against {detail.contract}
               </span>
             )}
           </h3>
@@ -117,11 +121,11 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
           />
         </label>
       </div>
-      {check.error && <ErrorPanel error={check.error} retry={() => void check.refetch()} what="what would be sent" />}
+      {check.error && <ErrorPanel error={check.error} retry={() => void check.refetch()} what="the preview" />}
       {preview && <Preview preview={preview} bulk={false} />}
       <label className="row">
         <input type="checkbox" className={control.check} checked={retry} onChange={event => setRetry(event.target.checked)} />
-        Retry the new version at once
+        Retry the new version immediately
       </label>
       <label className={control.field}>
         <span>Reason</span>
@@ -130,13 +134,13 @@ export const EditDialog = ({ detail, original, onClose }: { detail: LetterDetail
           value={reason}
           required
           onChange={event => setReason(event.target.value)}
-          placeholder="What was wrong with it"
+          placeholder="What you corrected, and why"
           data-testid="operation-reason"
         />
       </label>
       {check.data?.commandLine && <CommandLine text={check.data.commandLine} />}
       {mutation.error && <ErrorPanel error={mutation.error} retry={() => mutation.mutate()} />}
-      {failure && <ErrorPanel error={new Error(failure.detail ?? 'It could not be done.')} />}
+      {failure && <ErrorPanel error={new Error(failure.detail ?? 'The operation failed.')} />}
     </Dialog>
   )
 }

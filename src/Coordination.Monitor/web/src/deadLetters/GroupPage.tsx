@@ -58,23 +58,23 @@ export const GroupPage = ({ params }: { params: Record<string, string | undefine
             <ActionButton
               label="Retry the group…"
               intent={{ kind: 'dead-letter.retry', select }}
-              why={group ? undefined : groups.data ? 'Nothing of this group is parked now.' : undefined}
+              why={group ? undefined : groups.data ? 'This group has no open dead letters.' : undefined}
             />
             <ActionButton
               label="Discard the group…"
               intent={{ kind: 'dead-letter.discard', select }}
-              why={group ? undefined : groups.data ? 'Nothing of this group is parked now.' : undefined}
+              why={group ? undefined : groups.data ? 'This group has no open dead letters.' : undefined}
             />
           </>
         )
       }
     >
       <div className="row">
-        <span className={control.segments} role="group" aria-label="Letters shown">
+        <span className={control.segments} role="group" aria-label="Dead letters shown">
           {(
             [
-              ['', 'Parked'],
-              ['all', 'All, with what became of them'],
+              ['', 'Open'],
+              ['all', 'All, including resolved'],
             ] as const
           ).map(([key, name]) => (
             <button key={key} type="button" aria-pressed={state === key} onClick={() => setState(key)}>
@@ -97,8 +97,8 @@ export const GroupPage = ({ params }: { params: Record<string, string | undefine
         {data => {
           const rows: LetterRow[] = data.pages.flatMap(page => page.rows)
           return rows.length === 0 ? (
-            <Empty title="Nothing is parked here">
-              {state !== 'all' && <Button onClick={() => setState('all')}>Show what became of them</Button>}
+            <Empty title="There are no open dead letters here">
+              {state !== 'all' && <Button onClick={() => setState('all')}>Show resolved dead letters</Button>}
             </Empty>
           ) : (
             <>
@@ -117,18 +117,18 @@ export const GroupPage = ({ params }: { params: Record<string, string | undefine
                       <input
                         type="checkbox"
                         className={control.check}
-                        aria-label={`Select letter ${row.id}`}
+                        aria-label={`Select dead letter ${row.id}`}
                         checked={selected.has(row.id)}
                         disabled={row.state !== 'open'}
                         onChange={() => toggle(row.id)}
                       />
                     ),
                   },
-                  { key: 'id', head: 'Letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
+                  { key: 'id', head: 'Dead letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
                   { key: 'state', head: 'State', cell: row => <Chip mark={letterMark(row.state)} /> },
                   {
                     key: 'detail',
-                    head: 'Why',
+                    head: 'Reason',
                     wide: true,
                     cell: row => (
                       <>
@@ -160,14 +160,14 @@ export const GroupPage = ({ params }: { params: Record<string, string | undefine
                           <Untrusted text={row.messageType} />
                         </code>
                         <div className="muted">
-                          {row.direction === 'in' ? 'into' : 'out of'} <Untrusted text={row.endpoint} line />
+                          {row.direction === 'in' ? 'inbound at' : 'outbound from'} <Untrusted text={row.endpoint} line />
                         </div>
                       </>
                     ),
                   },
-                  { key: 'run', head: 'Run', cell: row => (row.runId ? <Link href={`/runs/${row.runId}`}>open</Link> : '–') },
-                  { key: 'attempts', head: 'Tries', align: 'end', cell: row => row.attempts },
-                  { key: 'at', head: 'Parked', align: 'end', nowrap: true, cell: row => <Ago at={row.parkedAt} suffix=" ago" /> },
+                  { key: 'run', head: 'Run', cell: row => (row.runId ? <Link href={`/runs/${row.runId}`}>show</Link> : '–') },
+                  { key: 'attempts', head: 'Attempts', align: 'end', cell: row => row.attempts },
+                  { key: 'at', head: 'Dead-lettered', align: 'end', nowrap: true, cell: row => <Ago at={row.parkedAt} suffix=" ago" /> },
                 ]}
               />
               <More query={query} shown={rows.length} />

@@ -16,16 +16,15 @@ export const GroupsPage = (_: { params: Record<string, string | undefined> }) =>
   return (
     <Page
       title="Dead letters"
-      note={query.data && `${plural(query.data.open, 'message')} parked in ${plural(query.data.rows.length, 'group')}`}
-      actions={<Link href="/dead-letters/all">All, one by one</Link>}
+      note={query.data && `${plural(query.data.open, 'message')} in ${plural(query.data.rows.length, 'group')}`}
+      actions={<Link href="/dead-letters/all">List all messages</Link>}
     >
       <View query={query} what="the dead letters">
         {data =>
           data.rows.length === 0 ? (
-            <Empty title="No message is parked">
+            <Empty title="There are no dead letters">
               <p>
-                A message that failed as often as it may is parked here, with its headers, its failures and its run, and can be retried or
-                edited.
+                A message that has exhausted its retries is stored here with its headers, errors and run. You can retry, edit or discard it.
               </p>
             </Empty>
           ) : (
@@ -39,13 +38,13 @@ export const GroupsPage = (_: { params: Record<string, string | undefined> }) =>
               columns={[
                 {
                   key: 'count',
-                  head: 'Parked',
+                  head: 'Messages',
                   align: 'end',
                   cell: row => <strong style={{ fontWeight: 550 }}>{count(row.count)}</strong>,
                 },
                 {
                   key: 'title',
-                  head: 'What failed',
+                  head: 'Error',
                   wide: true,
                   cell: row => (
                     <>
@@ -71,7 +70,7 @@ export const GroupsPage = (_: { params: Record<string, string | undefined> }) =>
                     <span style={{ display: 'inline-grid', gap: 3, justifyItems: 'start' }}>
                       {row.growing && <Tag tone="bad">▲ growing</Tag>}
                       {row.repeats > 0 && (
-                        <Tag tone="warn" title="Retried before and here again">
+                        <Tag tone="warn" title="These messages were retried and failed again">
                           failed again ×{row.repeats}
                         </Tag>
                       )}
@@ -82,7 +81,7 @@ export const GroupsPage = (_: { params: Record<string, string | undefined> }) =>
                 {
                   key: 'spark',
                   head: '24 hours',
-                  hint: 'How many came in each of the last 24 hours',
+                  hint: 'New dead letters in each of the last 24 hours',
                   cell: row => <Spark values={row.spark} />,
                 },
                 {
@@ -94,7 +93,7 @@ export const GroupsPage = (_: { params: Record<string, string | undefined> }) =>
                         <Untrusted text={row.messageType} />
                       </code>
                       <div className="muted">
-                        {row.direction === 'in' ? 'into' : 'out of'} <Untrusted text={row.endpoint} line />
+                        {row.direction === 'in' ? 'inbound at' : 'outbound from'} <Untrusted text={row.endpoint} line />
                       </div>
                     </>
                   ),

@@ -30,19 +30,19 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
     <div className="stack" style={{ gap: 24 }} data-page-copy={letter.id}>
       <Facts
         items={[
-          ['Why', <Untrusted text={letter.reason} line />],
+          ['Reason', <Untrusted text={letter.reason} line />],
           [
             'Message',
             <code>
               <Untrusted text={letter.messageType} />
             </code>,
           ],
-          [letter.direction === 'in' ? 'Into' : 'Out of', <Untrusted text={letter.endpoint} line />],
-          ['Parked', <When at={letter.parkedAt} />],
-          ['Tries', letter.attempts],
-          ['Id of the message', <Id id={letter.messageId} what="message id" />],
+          [letter.direction === 'in' ? 'Inbound at' : 'Outbound from', <Untrusted text={letter.endpoint} line />],
+          ['Dead-lettered', <When at={letter.parkedAt} />],
+          ['Attempts', letter.attempts],
+          ['Message id', <Id id={letter.messageId} what="message id" />],
           letter.runId !== null && ['Run', <Link href={`/runs/${letter.runId}`}>open the run</Link>],
-          ['Group', <Link href={`/dead-letters/${encodeURIComponent(letter.fingerprint)}`}>others like it</Link>],
+          ['Group', <Link href={`/dead-letters/${encodeURIComponent(letter.fingerprint)}`}>similar dead letters</Link>],
           detail.contract !== null && [
             'Contract',
             <code>
@@ -57,7 +57,7 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
             </span>,
           ],
           letter.settledBecause !== null && [
-            'Settled',
+            'Resolved',
             <>
               <Untrusted text={letter.settledBy} line />: <Untrusted text={letter.settledBecause} />
             </>,
@@ -71,7 +71,7 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
       </p>
       <Section title="Failed attempts" id="failures">
         {detail.failures.length === 0 ? (
-          <p className="muted">None is recorded.</p>
+          <p className="muted">No failed attempt is recorded.</p>
         ) : (
           <Table
             label="Failed attempts"
@@ -79,7 +79,7 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
             id={row => row.number}
             columns={[
               { key: 'n', head: '#', align: 'end', nowrap: true, cell: row => row.number },
-              { key: 'at', head: 'At', cell: row => <When at={row.at} ms /> },
+              { key: 'at', head: 'Time', cell: row => <When at={row.at} ms /> },
               { key: 'code', head: 'Code', cell: row => <Tag tone="bad">{row.code}</Tag> },
               {
                 key: 'error',
@@ -90,7 +90,7 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
                     <Untrusted text={row.error} max={200} />
                     {row.text && (
                       <details>
-                        <summary>The whole text</summary>
+                        <summary>Full text</summary>
                         <pre>
                           <Untrusted text={row.text} mono max={3_000} />
                         </pre>
@@ -107,11 +107,11 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
         {detail.bodyHidden ? (
           <Empty icon="lock" title="The body is hidden">
             <p>
-              It needs the role <strong>payload reader</strong>, and every reading is written into the audit.
+              Reading it requires the <strong>payload-reader</strong> role. The audit log records every read.
             </p>
           </Empty>
         ) : detail.body === null ? (
-          <p className="muted">There is none.</p>
+          <p className="muted">The message has no body.</p>
         ) : (
           <pre className={css.body} tabIndex={0} role="group" aria-label="Body">
             <Untrusted text={asJson(detail.body)} mono max={8_000} />
@@ -130,9 +130,9 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
           ])}
         </dl>
       </Section>
-      <Section title="History" id="history" note="its versions, and what was done to them">
+      <Section title="History" id="history" note="versions of the message and actions on them">
         {detail.history.length === 0 ? (
-          <p className="muted">Nothing was done to it yet.</p>
+          <p className="muted">No action has been taken yet.</p>
         ) : (
           <Table
             label="History"
@@ -140,13 +140,13 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
             id={row => row.id}
             selected={row => row.id === letter.id}
             columns={[
-              { key: 'id', head: 'Letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
+              { key: 'id', head: 'Dead letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
               { key: 'state', head: 'State', cell: row => <Chip mark={letterMark(row.state)} /> },
-              { key: 'at', head: 'Parked', cell: row => <Ago at={row.parkedAt} suffix=" ago" />, nowrap: true },
-              { key: 'detail', head: 'Why', wide: true, cell: row => <Untrusted text={row.detail} max={160} /> },
+              { key: 'at', head: 'Dead-lettered', cell: row => <Ago at={row.parkedAt} suffix=" ago" />, nowrap: true },
+              { key: 'detail', head: 'Reason', wide: true, cell: row => <Untrusted text={row.detail} max={160} /> },
               {
                 key: 'settled',
-                head: 'Settled',
+                head: 'Resolved',
                 cell: row =>
                   row.settledAt ? (
                     <>
@@ -194,11 +194,11 @@ export const LetterPage = ({ params }: { params: Record<string, string | undefin
             <Button
               why={
                 detail.bodyHidden
-                  ? 'It needs the role payload reader: what cannot be read cannot be edited.'
+                  ? 'Editing a message requires the payload-reader role.'
                   : edit
                     ? edit.enabled
                       ? null
-                      : (edit.why ?? 'Not possible now.')
+                      : (edit.why ?? 'This action is not available now.')
                     : roleWhy
               }
               onClick={() => setEditing(true)}

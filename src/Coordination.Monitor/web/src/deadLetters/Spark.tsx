@@ -10,7 +10,7 @@ export const Spark = ({ values }: { values: readonly number[] }) => {
       width={values.length * width}
       height={20}
       role="img"
-      aria-label={`Of the last 24 hours: ${values.reduce((sum, value) => sum + value, 0)}, most in one hour ${Math.max(0, ...values)}`}
+      aria-label={`In the last 24 hours: ${values.reduce((sum, value) => sum + value, 0)}, hourly peak ${Math.max(0, ...values)}`}
     >
       {values.map((value, index) => {
         const height = value === 0 ? 1 : Math.max(2, (value / most) * 18)

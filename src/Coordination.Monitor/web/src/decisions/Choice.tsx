@@ -55,8 +55,8 @@ const Ballot = ({ decision, said, say }: Props) => {
       legend="Your answer"
       options={names.map(name => ({
         key: name ?? '\u0000none',
-        title: name ?? 'None of them',
-        text: (detail && followsOf(detail, name)) ?? (name === null ? 'Nothing of this is done, and whoever asked is told so.' : null),
+        title: name ?? 'None of these options',
+        text: (detail && followsOf(detail, name)) ?? (name === null ? 'No option is carried out, and the requester is notified.' : null),
         chosen: said.option === name,
         choose: () => say({ option: name }),
       }))}
@@ -70,7 +70,7 @@ const Effect = ({ decision, said, say }: Props) => {
     effect && (
       <>
         <Options
-          legend="Look at the other system first, then say"
+          legend="Check the target system, then choose the outcome"
           options={verdictsOf(effect).map(([key, title, text]) => ({
             key,
             title,
@@ -82,7 +82,7 @@ const Effect = ({ decision, said, say }: Props) => {
         {said.verdict === 'happened' && effect.resultExample !== null && (
           <SchemaForm
             schema={effect.resultSchema}
-            legend="What the call returned"
+            legend="Result of the call"
             value={said.result}
             change={result => say({ ...said, result })}
             testId="effect-result"

@@ -1,8 +1,9 @@
 import { useEffect, useRef, useState } from 'react'
-import { Link } from 'wouter'
+
 import { useApi } from '../api/queries'
 import { submissionKeys } from '../api/submit'
 import type { OpenDecision, OpenDecisions, OperationParameters } from '../api/types'
+import { unseen } from '../ballots/approval'
 import { useRoleWhy } from '../operations/ActionButton'
 import { Button } from '../ui/Button'
 import { Chip, type Mark } from '../ui/Chip'
@@ -19,6 +20,7 @@ import { useParam } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
 import { answerAll, type Refused } from './answer'
 import { Asked, useBallot } from './Asked'
+import { Batch, useBallots } from './Batch'
 import { Choice } from './Choice'
 import css from './decisions.module.css'
 import { after, nameOf, queueOf, suitsSeveral, unsaid } from './queue'
@@ -29,37 +31,8 @@ const marks: Record<OpenDecision['kind'], Mark> = {
   effect: { tone: 'bad', icon: 'help', word: 'Effect in doubt' },
 }
 
-/** The others that the same answer may suit, each by its name: nobody answers what they have not seen. */
-const Together = ({
-  alike,
-  without,
-  leave,
-}: {
-  alike: readonly OpenDecision[]
-  without: ReadonlySet<string>
-  leave: (id: string, out: boolean) => void
-}) => (
-  <fieldset className={css.together} data-testid="together">
-    <legend>The same answer for each of these, too</legend>
-    <ul>
-      {alike.map(one => (
-        <li key={one.id}>
-          <label className="row">
-            <input
-              type="checkbox"
-              className={control.check}
-              checked={!without.has(one.id)}
-              onChange={event => leave(one.id, !event.target.checked)}
-            />
-            <span className="grow">
-              <Untrusted text={nameOf(one)} max={200} />
-            </span>
-          </label>
-        </li>
-      ))}
-    </ul>
-  </fieldset>
-)
+/** Each ballot of a batch is loaded and listed in full, so a batch stays small enough to review. */
+const mostBallots = 50
 
 interface FormProps {
   decision: OpenDecision
@@ -71,21 +44,36 @@ interface FormProps {
 const Form = ({ decision, alike, answered, next }: FormProps) => {
   const [said, say] = useState<OperationParameters>({})
   const [reason, setReason] = useState('')
-  const [together, setTogether] = useState(false)
+  // Fixed when the box is ticked: a decision that arrives later has not been reviewed.
+  const [batch, setBatch] = useState<ReadonlySet<string> | null>(null)
   const [without, setWithout] = useState<ReadonlySet<string>>(new Set())
   const [sent, setSent] = useState<number | null>(null)
   const [refused, setRefused] = useState<readonly Refused[]>([])
   const [keyOf] = useState(submissionKeys)
   const form = useRef<HTMLFormElement>(null)
   const roleWhy = useRoleWhy(decision.kind === 'effect' ? 'operator' : 'approver')
-  const offer = useBallot(decision).data?.actions.find(action => action.kind === 'ballot.answer')
+  const own = useBallot(decision).data
+  const offer = own?.actions.find(action => action.kind === 'ballot.answer')
   const several = suitsSeveral(decision, said)
-  const chosen = together && several ? [decision, ...alike.filter(one => !without.has(one.id))] : [decision]
+  const candidates = decision.kind === 'ballot' ? alike.slice(0, mostBallots - 1) : alike
+  const others = batch && several ? alike.filter(one => batch.has(one.id)) : []
+  const chosen = [decision, ...others.filter(one => !without.has(one.id))]
+  const loaded = useBallots(others)
+  const details = new Map([...loaded.details, ...(own ? [[decision.id, own] as const] : [])])
+  const unreviewed = chosen.some(one => one.ballot && !details.has(one.id))
+    ? loaded.failed
+      ? 'A ballot could not be loaded. Deselect it, or reload the page.'
+      : 'The amounts and objections are still loading.'
+    : (chosen
+        .map(one => details.get(one.id))
+        .map(detail => detail && unseen(detail, said.option))
+        .find(Boolean) ?? null)
   const why =
     roleWhy ??
-    (offer && !offer.enabled ? (offer.why ?? 'Not possible now.') : null) ??
+    (offer && !offer.enabled ? (offer.why ?? 'This action is not available now.') : null) ??
     unsaid(decision, said, reason) ??
-    (sent !== null ? 'On its way.' : null)
+    unreviewed ??
+    (sent !== null ? 'The request is being sent.' : null)
 
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
@@ -132,19 +120,24 @@ const Form = ({ decision, alike, answered, next }: FormProps) => {
         if (why === null) void send()
       }}
       onKeyDown={event => {
-        if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit()
+        if (event.key !== 'Enter') return
+        if (chosen.length > 1 && event.target instanceof HTMLInputElement) {
+          // A batch is submitted only from the button, which is below its list and total.
+          event.preventDefault()
+          form.current?.querySelector<HTMLElement>('[type=submit]')?.focus()
+        } else if (event.ctrlKey || event.metaKey) form.current?.requestSubmit()
       }}
     >
       <Choice decision={decision} said={said} say={say} />
       <label className={control.field}>
-        <span>{decision.kind === 'effect' ? 'How you know' : 'Note (optional)'}</span>
+        <span>{decision.kind === 'effect' ? 'Evidence' : 'Note (optional)'}</span>
         <input
           className={control.input}
           value={reason}
           maxLength={500}
           required={decision.kind === 'effect'}
           onChange={event => setReason(event.target.value)}
-          placeholder="For whoever reads the audit later"
+          placeholder="Recorded in the audit log"
           data-testid="decision-reason"
         />
       </label>
@@ -154,19 +147,21 @@ const Form = ({ decision, alike, answered, next }: FormProps) => {
             <input
               type="checkbox"
               className={control.check}
-              checked={together && several}
+              checked={others.length > 0}
               disabled={!several}
-              onChange={event => setTogether(event.target.checked)}
+              onChange={event => setBatch(event.target.checked ? new Set(candidates.map(one => one.id)) : null)}
               data-testid="answer-together"
             />
             {several
-              ? `Answer ${plural(alike.length, 'like it', 'others like it')} together with it`
-              : 'What each call returned differs: these are answered one by one'}
+              ? `Give the same answer to ${plural(others.length || candidates.length, 'similar decision')}`
+              : 'Each call has its own result, so these must be answered individually'}
           </label>
-          {together && several && (
-            <Together
-              alike={alike}
-              without={without}
+          {others.length > 0 && (
+            <Batch
+              others={others}
+              chosen={chosen}
+              details={details}
+              option={said.option}
               leave={(id, out) => setWithout(new Set(out ? [...without, id] : [...without].filter(one => one !== id)))}
             />
           )}
@@ -194,7 +189,7 @@ const Form = ({ decision, alike, answered, next }: FormProps) => {
           {sent !== null && chosen.length > 1 ? `${sent} of ${chosen.length}…` : chosen.length > 1 ? `Answer ${chosen.length}` : 'Answer'}
         </Button>
         <Button onClick={next} data-testid="leave">
-          Not now
+          Skip
         </Button>
         <span className="muted">{why ?? ''}</span>
       </div>
@@ -202,23 +197,21 @@ const Form = ({ decision, alike, answered, next }: FormProps) => {
   )
 }
 
-/** What waits for a person's word, one after the other: after each answer the next one opens. */
+/** The decisions that wait for a person. After each answer the next one opens. */
 export const DecisionsPage = (_: { params: Record<string, string | undefined> }) => {
   const query = useApi<OpenDecisions>('overview', '/decisions', { keep: true })
   const [open, setOpen] = useParam('open')
   const [answered, setAnswered] = useState<ReadonlySet<string>>(new Set())
   const heading = useRef<HTMLParagraphElement>(null)
   return (
-    <Page title="Decisions" note="What only a person can say, one after the other" actions={<Link href="/notices">Who is told of it</Link>}>
+    <Page title="Decisions" note="Approvals, questions and effects in doubt that wait for a person">
       <View query={query} what="the decisions" rows={8}>
         {data => {
           const { rows, current, place, of } = queueOf(data, answered, open)
           if (!current)
             return (
-              <Empty
-                title={answered.size > 0 ? `${plural(answered.size, 'decision')} made, none is left` : 'Nothing waits for a person’s word'}
-              >
-                <p>Questions of agents, effects in doubt and ballots that voters could not decide come here.</p>
+              <Empty title={answered.size > 0 ? `${plural(answered.size, 'decision')} made, none is left` : 'No decisions are pending'}>
+                <p>Questions from agents, effects in doubt and escalated ballots appear here.</p>
               </Empty>
             )
           const go = (id: string | null) => {
@@ -248,7 +241,7 @@ export const DecisionsPage = (_: { params: Record<string, string | undefined> })
                   }}
                 />
               </section>
-              <nav className={css.list} aria-label="All that wait">
+              <nav className={css.list} aria-label="Pending decisions">
                 <ul>
                   {rows.map(row => (
                     <li key={row.id}>

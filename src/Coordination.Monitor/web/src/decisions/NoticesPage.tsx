@@ -9,38 +9,41 @@ import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
 
 const marks: Record<NoticeView['status'], Mark> = {
-  waiting: { tone: 'accent', icon: 'clock', word: 'On its way' },
+  waiting: { tone: 'accent', icon: 'clock', word: 'Sending' },
   delivered: { tone: 'ok', icon: 'check', word: 'Delivered' },
   undelivered: { tone: 'bad', icon: 'cross', word: 'Not delivered' },
-  needless: { tone: 'idle', icon: 'dash', word: 'Not needed any more' },
+  needless: { tone: 'idle', icon: 'dash', word: 'No longer needed' },
 }
 const markOf = (row: NoticeView): Mark =>
-  row.status === 'waiting' && row.tries > 0 ? { tone: 'warn', icon: 'retry', word: 'Will be tried again' } : marks[row.status]
+  row.status === 'waiting' && row.tries > 0 ? { tone: 'warn', icon: 'retry', word: 'Retrying' } : marks[row.status]
 
 /** Who was told of what needed a person while nobody looked, and who could not be. */
 export const NoticesPage = (_: { params: Record<string, string | undefined> }) => {
   const query = useApi<NoticeList>('overview', '/notices')
   return (
-    <Page title="Notices" crumbs={[{ href: '/decisions', text: 'Decisions' }]} note="Who was told of what needs a person">
-      <View query={query} what="the notices">
+    <Page title="Notifications" note="Webhook notifications about items that need attention">
+      <View query={query} what="the notifications">
         {({ line, rows }) => (
           <div className="stack">
             {line.length > 0 && (
               <p>
-                In line: <Untrusted text={line.join(', then ')} />
+                Escalation order: <Untrusted text={line.join(', then ')} />
               </p>
             )}
             {rows.length === 0 ? (
-              <Empty icon={line.length > 0 ? 'check' : 'person'} title={line.length > 0 ? 'Nobody had to be told yet' : 'Nobody is told'}>
+              <Empty
+                icon={line.length > 0 ? 'check' : 'person'}
+                title={line.length > 0 ? 'No notifications have been sent yet' : 'Notifications are not configured'}
+              >
                 <p>
                   {line.length > 0
-                    ? 'What needs a person for longer than a minute is told to the first in line.'
-                    : 'Name addresses in the host’s settings, under Coordination:Monitor:Notices, and people hear of what needs them while nobody looks here.'}
+                    ? 'The first recipient is notified when an item has needed attention for longer than the configured delay.'
+                    : 'Add webhook addresses under Coordination:Monitor:Notices in the host’s settings to notify people of items that need attention.'}
                 </p>
               </Empty>
             ) : (
               <Table
-                label="Notices"
+                label="Notifications"
                 testId="notices"
                 rows={rows}
                 id={row => row.id}
@@ -50,7 +53,7 @@ export const NoticesPage = (_: { params: Record<string, string | undefined> }) =
                   { key: 'state', head: 'State', cell: row => <Chip mark={markOf(row)} /> },
                   {
                     key: 'to',
-                    head: 'To',
+                    head: 'Recipient',
                     nowrap: true,
                     cell: row => (
                       <>
@@ -61,7 +64,7 @@ export const NoticesPage = (_: { params: Record<string, string | undefined> }) =
                   },
                   {
                     key: 'about',
-                    head: 'About',
+                    head: 'Subject',
                     wide: true,
                     cell: row => (
                       <>
@@ -76,11 +79,11 @@ export const NoticesPage = (_: { params: Record<string, string | undefined> }) =
                       </>
                     ),
                   },
-                  { key: 'tries', head: 'Tries', align: 'end', cell: row => row.tries },
-                  { key: 'created', head: 'Written', align: 'end', nowrap: true, cell: row => <Ago at={row.createdAt} suffix=" ago" /> },
+                  { key: 'tries', head: 'Attempts', align: 'end', cell: row => row.tries },
+                  { key: 'created', head: 'Created', align: 'end', nowrap: true, cell: row => <Ago at={row.createdAt} suffix=" ago" /> },
                   {
                     key: 'next',
-                    head: 'Next try',
+                    head: 'Next attempt',
                     align: 'end',
                     nowrap: true,
                     cell: row => (row.dueAt && row.tries > 0 ? <Until at={row.dueAt} /> : '–'),

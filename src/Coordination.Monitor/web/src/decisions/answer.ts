@@ -28,11 +28,13 @@ export const answerAll = async (
       // In order, and no more at a time than a person could send: others use the desk as well.
       const operation = await submit(request, keyOf(request))
       const failed = operation.items.find(item => item.status === 'failed')
-      if (failed) refused.push({ decision, why: failed.detail ?? 'It could not be done.' })
+      if (failed) refused.push({ decision, why: failed.detail ?? 'The operation failed.' })
       else told(decision)
     } catch (error) {
       const why =
-        error instanceof ApiError ? (error.problem.problems?.map(one => one.message).join(' ') ?? error.message) : 'It could not be sent.'
+        error instanceof ApiError
+          ? (error.problem.problems?.map(one => one.message).join(' ') ?? error.message)
+          : 'The answer could not be sent.'
       refused.push({ decision, why })
       if (concernsAll(error)) return refused
     }

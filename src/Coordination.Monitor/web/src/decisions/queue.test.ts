@@ -70,16 +70,14 @@ describe('a decision', () => {
       'pay@1 order=7 · refund',
     ]))
   it('is sent when everything is said', () => {
-    expect([unsaid(ballot, {}, ''), unsaid(ballot, { option: null }, '')]).toEqual(['Choose first.', null])
-    expect([unsaid(rows[0]!, {}, ''), unsaid(rows[0]!, { answer: false }, '')]).toEqual(['Give an answer first.', null])
-    expect(
-      [
-        unsaid(effect, {}, 'x'),
-        unsaid(effect, { verdict: 'happened' }, 'x'),
-        unsaid(effect, { verdict: 'happened', result: 5 }, ' '),
-        unsaid(effect, { verdict: 'compensate' }, 'x'),
-      ].map(why => why?.split(' ')[0] ?? null),
-    ).toEqual(['Choose', 'Give', 'Say', null])
+    expect([unsaid(ballot, {}, ''), unsaid(ballot, { option: null }, '')]).toEqual(['Choose an option first.', null])
+    expect([unsaid(rows[0]!, {}, ''), unsaid(rows[0]!, { answer: false }, '')]).toEqual(['Enter an answer first.', null])
+    expect([
+      unsaid(effect, {}, 'x'),
+      unsaid(effect, { verdict: 'happened' }, 'x'),
+      unsaid(effect, { verdict: 'happened', result: 5 }, ' '),
+      unsaid(effect, { verdict: 'compensate' }, 'x'),
+    ]).toEqual(['Choose an option first.', 'Enter the result of the call first.', 'Enter your evidence first.', null])
   })
   it('names its target as the API wants it', () => {
     expect(requestOf(ballot, { option: null }, '')).toEqual({

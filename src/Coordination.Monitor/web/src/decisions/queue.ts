@@ -17,7 +17,8 @@ export const queueOf = (
   const rows = data.rows.filter(row => !answered.has(row.id))
   const at = Math.max(
     0,
-    rows.findIndex(row => row.id === open),
+    // A link from an alert names a question by its run and step only.
+    rows.findIndex(row => row.id === open || (!!open && row.id.startsWith(`${open}:`))),
   )
   // What was answered is in the list until its run has gone on.
   const waiting = data.total - (data.rows.length - rows.length)
@@ -46,18 +47,18 @@ export const nameOf = (decision: OpenDecision): string =>
 export const unsaid = (decision: OpenDecision, said: OperationParameters, reason: string): string | null =>
   decision.kind === 'ballot'
     ? said.option === undefined
-      ? 'Choose first.'
+      ? 'Choose an option first.'
       : null
     : decision.kind === 'question'
       ? isSaid(fieldOf(decision.question?.schema), said.answer)
         ? null
-        : 'Give an answer first.'
+        : 'Enter an answer first.'
       : said.verdict === undefined
-        ? 'Choose first.'
+        ? 'Choose an option first.'
         : said.verdict === 'happened' && decision.effect?.resultExample && !isSaid(fieldOf(decision.effect.resultSchema), said.result)
-          ? 'Give what the call returned first.'
+          ? 'Enter the result of the call first.'
           : reason.trim() === ''
-            ? 'Say how you know first.'
+            ? 'Enter your evidence first.'
             : null
 
 /** Whether one answer may suit several: what a call has returned differs from one to the next. */

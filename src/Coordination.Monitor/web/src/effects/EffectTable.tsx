@@ -46,7 +46,7 @@ export const EffectTable = ({
             {row.compensating && (
               <>
                 {' '}
-                <Tag tone="undo">undo</Tag>
+                <Tag tone="undo">compensation</Tag>
               </>
             )}
             <div className="muted" title={classWords[row.class]}>
@@ -69,7 +69,7 @@ export const EffectTable = ({
             },
           ]),
       { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
-      { key: 'scope', head: 'Scope', cell: row => <Untrusted text={withCents(row.scope)} max={100} /> },
+      { key: 'scope', head: 'Arguments', cell: row => <Untrusted text={withCents(row.scope)} max={100} /> },
       { key: 'key', head: 'Key', nowrap: true, cell: row => <Id id={row.key} what="effect key" /> },
       { key: 'detail', head: 'Result', wide: true, cell: row => <Untrusted text={row.lastDetail} max={180} none="–" /> },
       { key: 'calls', head: 'Calls', align: 'end', cell: row => row.calls },

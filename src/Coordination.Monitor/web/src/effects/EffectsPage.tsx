@@ -13,11 +13,11 @@ import { ResolveDialog } from './ResolveDialog'
 const filters: readonly (readonly [string, string])[] = [
   ['', 'All'],
   ['indoubt', 'In doubt'],
-  ['open', 'Under way'],
+  ['open', 'In progress'],
   ['succeeded', 'Succeeded'],
   ['failed', 'Failed'],
-  ['notdone', 'Not done'],
-  ['givenup', 'Given up'],
+  ['notdone', 'Not executed'],
+  ['givenup', 'Abandoned'],
 ]
 
 export const EffectsPage = (_: { params: Record<string, string | undefined> }) => {
@@ -28,8 +28,8 @@ export const EffectsPage = (_: { params: Record<string, string | undefined> }) =
   return (
     <Page
       title="Effects"
-      note="What agents changed in the world, announced before it was done"
-      actions={<Link href="/audit?kind=effect.resolve">What people resolved</Link>}
+      note="Side effects of agents on external systems, each recorded before its call"
+      actions={<Link href="/audit?kind=effect.resolve">Manual resolutions</Link>}
     >
       <div className="row">
         <span className={control.segments} role="group" aria-label="Effects shown">
@@ -44,7 +44,7 @@ export const EffectsPage = (_: { params: Record<string, string | undefined> }) =
           className={control.input}
           style={{ width: 240 }}
           aria-label="Find effects"
-          placeholder="Find by tool, scope, step, key…"
+          placeholder="Tool, arguments, step or key…"
           value={find}
           onChange={event => set({ find: event.target.value })}
         />
@@ -58,30 +58,30 @@ export const EffectsPage = (_: { params: Record<string, string | undefined> }) =
             status || find ? (
               <Empty
                 icon={status === 'indoubt' && !find ? 'check' : 'search'}
-                title={find ? 'No effect fits' : status === 'indoubt' ? 'No effect is in doubt' : 'No effect is in this state'}
+                title={find ? 'No effect matches' : status === 'indoubt' ? 'No effect is in doubt' : 'No effect is in this state'}
               >
                 <button type="button" className={control.button} onClick={() => set({ status: null, find: null })}>
                   Show all
                 </button>
               </Empty>
             ) : (
-              <Empty icon="bolt" title="No effect yet">
-                <p>A tool that changes something outside announces it first, and it appears here with its key.</p>
+              <Empty icon="bolt" title="No effects yet">
+                <p>Each call of a tool that changes an external system appears here with its idempotency key.</p>
               </Empty>
             )
           ) : (
             <div className="stack" style={{ gap: 24 }}>
               {doubtful.length > 0 && (
-                <Section title="In doubt" id="in-doubt" note="the call was made and no answer came: only someone who looks can say">
+                <Section
+                  title="In doubt"
+                  id="in-doubt"
+                  note="the outcome of these calls is unknown, so a person must check the target system"
+                >
                   <EffectTable rows={doubtful} onResolve={setResolving} />
                 </Section>
               )}
               {rest.length > 0 && (
-                <Section
-                  title={doubtful.length > 0 ? 'All others' : 'Effects'}
-                  id="effects-rest"
-                  note="by when they were announced, the latest first: what somebody resolved keeps its place"
-                >
+                <Section title={doubtful.length > 0 ? 'Other effects' : 'Effects'} id="effects-rest" note="newest call first">
                   <EffectTable rows={rest} />
                 </Section>
               )}

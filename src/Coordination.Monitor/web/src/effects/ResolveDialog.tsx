@@ -5,6 +5,7 @@ import { operate } from '../operations/intent'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
 import { Dialog } from '../ui/Dialog'
+import { withCents } from '../ui/format'
 import { Facts } from '../ui/Page'
 import { Ago } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
@@ -15,17 +16,17 @@ export const verdictsOf = (effect: EffectView): readonly (readonly [Verdict, str
   [
     'happened',
     'It happened',
-    `You saw it outside: the mail is there, the row is there. The call is not made again${effect.resultExample === null ? ', and the step goes on.' : ', and the step goes on with what it returned: you give that next.'}`,
+    `You confirmed the effect in the target system. The call is not repeated${effect.resultExample === null ? ', and the step continues.' : ', and the step continues with the result that you enter next.'}`,
   ],
   [
     'did-not-happen',
     'It did not happen',
-    'You looked and it is not there. The call is made again. If it did take place after all, it will be there twice.',
+    'The target system has no trace of the effect. The call is repeated. If the first call did take effect, it will be duplicated.',
   ],
   [
     'compensate',
-    'Give the step up',
-    `You cannot tell, or it must not stay. The step fails, and what the run did before it is undone. ${effect.class === 'irreversible' ? 'Nothing takes this effect itself back: if it took place, correct it at its target.' : 'What undoes this effect itself is run where the step has an undo.'}`,
+    'Fail the step',
+    `Choose this if you cannot tell, or if the effect must not remain. The step fails, and the run’s earlier steps are compensated. ${effect.class === 'irreversible' ? 'This effect is irreversible. If it did take effect, correct it in the target system.' : 'If this step has a compensation, it runs as well.'}`,
   ],
 ]
 
@@ -37,7 +38,7 @@ export const ResolveDialog = ({ effect, onClose }: { effect: EffectView; onClose
   const verdicts = verdictsOf(effect)
   return (
     <Dialog
-      title="What became of this effect?"
+      title="Resolve an effect in doubt"
       onClose={onClose}
       testId="resolve-dialog"
       footer={
@@ -45,7 +46,7 @@ export const ResolveDialog = ({ effect, onClose }: { effect: EffectView; onClose
           <Button onClick={onClose}>Back</Button>
           <Button
             look="primary"
-            why={roleWhy ?? (verdict === null ? 'Choose first.' : null)}
+            why={roleWhy ?? (verdict === null ? 'Choose an option first.' : null)}
             onClick={() => {
               if (verdict === null) return
               onClose()
@@ -81,7 +82,7 @@ export const ResolveDialog = ({ effect, onClose }: { effect: EffectView; onClose
           ['Tool', <Untrusted text={effect.tool} line />],
           ['Run', <Untrusted text={effect.runName} line />],
           ['Step', <Untrusted text={effect.stepId} line />],
-          ['Scope', <Untrusted text={effect.scope} />],
+          ['Arguments', <Untrusted text={withCents(effect.scope)} />],
           [
             'Called',
             <>
@@ -97,7 +98,7 @@ export const ResolveDialog = ({ effect, onClose }: { effect: EffectView; onClose
         </p>
       )}
       <fieldset className={control.choices}>
-        <legend className={control.legend}>Look at the other system first, then say</legend>
+        <legend className={control.legend}>Check the target system, then choose the outcome</legend>
         {/* eslint-disable-next-line jsx-a11y/label-has-associated-control */}
         {verdicts.map(([key, title, text]) => (
           <label key={key} className={control.choice}>

@@ -21,7 +21,7 @@ export const Chart = ({ plan, series }: { plan: ChartPlan; series: FigureSeries 
     <figure className={css.chart} data-testid={`chart-${plan.name}`}>
       <figcaption className={css.head}>
         <span className={css.title}>{plan.title}</span>
-        <span className="muted">{pointed ? pointTime(pointed.at, pointMs, zone) : most > 0 ? `up to ${plan.unit(most)}` : ''}</span>
+        <span className="muted">{pointed ? pointTime(pointed.at, pointMs, zone) : most > 0 ? `tallest bar: ${plan.unit(most)}` : ''}</span>
       </figcaption>
       <dl className={css.legend}>
         {plan.parts.map(part => (

@@ -23,16 +23,28 @@ const Points = ({ series }: { series: FigureSeries }) => {
   const { zone } = usePrefs()
   return (
     <Table
-      label="Figures over time"
+      label="Metrics over time"
       rows={series.points.filter(point => !isQuiet(point)).toReversed()}
       id={point => point.at}
       columns={[
         { key: 'at', head: 'From', nowrap: true, cell: point => pointTime(point.at, series.pointMs, zone) },
-        { key: 'done', head: 'Done', align: 'end', cell: point => count(point.done) },
+        { key: 'done', head: 'Completed', align: 'end', cell: point => count(point.done) },
         { key: 'failed', head: 'Failed', align: 'end', cell: point => count(point.failed) },
-        { key: 'waited', head: 'Waited, p50 / p95', align: 'end', nowrap: true, cell: point => both(point.waitedP50Ms, point.waitedP95Ms) },
-        { key: 'worked', head: 'Took, p50 / p95', align: 'end', nowrap: true, cell: point => both(point.workedP50Ms, point.workedP95Ms) },
-        { key: 'queue', head: 'Waiting', align: 'end', cell: point => (point.queue === null ? '–' : count(point.queue)) },
+        {
+          key: 'waited',
+          head: 'Queue time, p50 / p95',
+          align: 'end',
+          nowrap: true,
+          cell: point => both(point.waitedP50Ms, point.waitedP95Ms),
+        },
+        {
+          key: 'worked',
+          head: 'Run time, p50 / p95',
+          align: 'end',
+          nowrap: true,
+          cell: point => both(point.workedP50Ms, point.workedP95Ms),
+        },
+        { key: 'queue', head: 'Queued', align: 'end', cell: point => (point.queue === null ? '–' : count(point.queue)) },
         { key: 'tokens', head: 'Tokens', align: 'end', cell: point => count(point.tokens) },
         { key: 'cost', head: 'Cost', align: 'end', cell: point => cost(point.costMicroUsd, point.tokens) },
       ]}
@@ -60,7 +72,7 @@ export const OverTime = ({ charts, agent }: Props) => {
         note={
           since && begins && Date.parse(since) > Date.parse(begins) ? (
             <>
-              counted since <When at={since} />
+              recorded since <When at={since} />
             </>
           ) : (
             words
@@ -73,21 +85,21 @@ export const OverTime = ({ charts, agent }: Props) => {
           </span>
         }
       >
-        <View query={query} what="figures over time">
+        <View query={query} what="the metrics">
           {series =>
             series.since === null || series.points.every(isQuiet) ? (
-              <Empty icon="clock" title={`Nothing happened in ${words}`} />
+              <Empty icon="clock" title={`There was no activity in ${words}`} />
             ) : textTwin ? (
               <>
                 <Points series={series} />
-                {agent && <Causes causes={series.failures} />}
+                {agent && <Causes causes={series.failures} agent={agent} />}
               </>
             ) : (
               <div className={css.charts}>
                 {charts.map(plan => (
                   <Chart key={plan.name} plan={plan} series={series} />
                 ))}
-                {agent && <Causes causes={series.failures} />}
+                {agent && <Causes causes={series.failures} agent={agent} />}
               </div>
             )
           }

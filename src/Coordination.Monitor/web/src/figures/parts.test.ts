@@ -23,10 +23,10 @@ const bars = (name: string, shown: FigurePoint, most: number) =>
 it('stacks what failed on what was done', () =>
   expect(bars('attempts', point({ done: 30, failed: 10 }), 80)).toEqual([
     ['failed', 37.5, 50],
-    ['done', 0, 37.5],
+    ['completed', 0, 37.5],
   ]))
 it('draws equal bars once, and one that would be too low to see a little higher', () => {
-  expect(bars('attempts', point({ done: 1 }), 1_000)).toEqual([['done', 0, 3]])
+  expect(bars('attempts', point({ done: 1 }), 1_000)).toEqual([['completed', 0, 3]])
   expect(bars('worked', point({ workedP50Ms: 20, workedP95Ms: 20 }), 20)).toEqual([['p50', 0, 100]])
 })
 it('draws nothing for what is not known', () => {

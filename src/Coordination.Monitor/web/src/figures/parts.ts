@@ -15,12 +15,13 @@ export interface ChartPlan {
   parts: readonly Part[]
 }
 
-const ended: readonly Part[] = [
-  { name: 'done', says: point => count(point.done), top: point => point.done },
+const ended = (done: string): readonly Part[] => [
+  { name: done, says: point => count(point.done), top: point => point.done },
   { name: 'failed', says: point => count(point.failed), top: point => point.done + point.failed, tone: 'bad' },
 ]
 const lasted = (p50: (point: FigurePoint) => number | null, p95: (point: FigurePoint) => number | null): readonly Part[] => {
-  const said = (value: number | null) => (value === null ? '–' : duration(value))
+  // Percentiles over time come from a histogram, so they can differ from exact ones on the same page.
+  const said = (value: number | null) => (value === null ? '–' : `≈ ${duration(value)}`)
   return [
     { name: 'p50', says: point => said(p50(point)), top: point => p50(point) ?? 0 },
     { name: 'p95', says: point => said(p95(point)), top: point => p95(point) ?? 0, tone: 'pale' },
@@ -32,13 +33,13 @@ const worked = lasted(
 )
 const queue: ChartPlan = {
   name: 'queue',
-  title: 'Steps waiting',
+  title: 'Queued steps',
   unit: count,
-  parts: [{ name: 'at most', says: point => (point.queue === null ? '–' : count(point.queue)), top: point => point.queue ?? 0 }],
+  parts: [{ name: 'peak', says: point => (point.queue === null ? '–' : count(point.queue)), top: point => point.queue ?? 0 }],
 }
 const spent: ChartPlan = {
   name: 'cost',
-  title: 'Models',
+  title: 'Model usage',
   unit: money,
   parts: [
     { name: 'cost', says: point => cost(point.costMicroUsd, point.tokens), top: point => point.costMicroUsd },
@@ -46,18 +47,32 @@ const spent: ChartPlan = {
   ],
 }
 
+export const spendCharts: readonly ChartPlan[] = [
+  { ...spent, title: 'Cost', parts: spent.parts.slice(0, 1) },
+  {
+    name: 'tokens',
+    title: 'Tokens',
+    unit: compact,
+    parts: [{ name: 'input and output', says: point => compact(point.tokens), top: point => point.tokens }],
+  },
+]
 export const runCharts: readonly ChartPlan[] = [
-  { name: 'runs', title: 'Runs', unit: count, parts: [{ name: 'started', says: point => count(point.started) }, ...ended] },
-  { name: 'took', title: 'How long runs took', unit: duration, parts: worked },
+  {
+    name: 'runs',
+    title: 'Runs',
+    unit: count,
+    parts: [{ name: 'started', says: point => count(point.started) }, ...ended('completed or partial')],
+  },
+  { name: 'took', title: 'Run duration (estimate)', unit: duration, parts: worked },
   queue,
   spent,
 ]
 export const agentCharts: readonly ChartPlan[] = [
-  { name: 'attempts', title: 'Attempts', unit: count, parts: ended },
-  { name: 'worked', title: 'Worked', unit: duration, parts: worked },
+  { name: 'attempts', title: 'Attempts', unit: count, parts: ended('completed') },
+  { name: 'worked', title: 'Run time', unit: duration, parts: worked },
   {
     name: 'waited',
-    title: 'Waited for a worker',
+    title: 'Queue time',
     unit: duration,
     parts: lasted(
       point => point.waitedP50Ms,

@@ -18,7 +18,7 @@ export const useSpan = (): readonly [key: Span[0], words: Span[2], choose: (key:
 export const SpanChoice = () => {
   const [shown, , choose] = useSpan()
   return (
-    <span className={control.segments} role="group" aria-label="Time shown">
+    <span className={control.segments} role="group" aria-label="Time range">
       {spans.map(([key, name]) => (
         <button key={key} type="button" aria-pressed={shown === key} onClick={() => choose(key === 'hour' ? null : key)}>
           {name}

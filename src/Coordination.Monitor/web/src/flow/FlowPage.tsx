@@ -18,15 +18,15 @@ const hostMarks: Record<string, Mark> = {
 export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
   const query = useApi<FlowView>('flow', '/flow')
   return (
-    <Page title="Flow" note="How messages leave, travel and arrive">
-      <View query={query} what="the flow">
+    <Page title="Queues" note="The outbox, endpoints and broker queues that messages pass through">
+      <View query={query} what="the queues">
         {({ outbox, endpoints, queues, brokerNote, hosts }) => (
           <div className="stack" style={{ gap: 24 }}>
-            <Section title="Outbox" id="outbox" note="what was decided and has not left yet">
+            <Section title="Outbox" id="outbox" note="messages that are committed but not yet published">
               <Panel tone={outbox.blocked > 0 ? 'bad' : outbox.late > 0 ? 'warn' : undefined}>
                 <Facts
                   items={[
-                    ['Waiting', count(outbox.waiting)],
+                    ['Pending', count(outbox.waiting)],
                     ['Late', outbox.late > 0 ? <Chip mark={{ tone: 'warn', icon: 'clock', word: count(outbox.late) }} /> : '0'],
                     ['Oldest due', outbox.oldestDueAt ? <Until at={outbox.oldestDueAt} /> : '–'],
                     ['Blocked', outbox.blocked > 0 ? <Chip mark={{ tone: 'bad', icon: 'cross', word: count(outbox.blocked) }} /> : '0'],
@@ -36,9 +36,9 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                 />
               </Panel>
             </Section>
-            <Section title="Endpoints" id="endpoints" note="where messages go; those with late messages first">
+            <Section title="Endpoints" id="endpoints" note="destinations of messages, those with late messages first">
               {endpoints.length === 0 ? (
-                <Empty icon="flow" title="No endpoint yet" />
+                <Empty icon="flow" title="No endpoints yet" />
               ) : (
                 <Table
                   label="Endpoints"
@@ -48,7 +48,7 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                   tone={row => (row.lastError ? 'bad' : row.late > 0 ? 'warn' : undefined)}
                   columns={[
                     { key: 'endpoint', head: 'Endpoint', cell: row => <Untrusted text={row.endpoint} line /> },
-                    { key: 'waiting', head: 'Waiting', align: 'end', cell: row => count(row.waiting) },
+                    { key: 'waiting', head: 'Pending', align: 'end', cell: row => count(row.waiting) },
                     {
                       key: 'late',
                       head: 'Late',
@@ -63,17 +63,17 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                 />
               )}
             </Section>
-            <Section title="Queues of the broker" id="queues">
+            <Section title="Broker queues" id="queues">
               {queues === null ? (
                 <Panel>
                   <div className="row">
                     <Icon name="clock" />
-                    <Untrusted text={brokerNote ?? 'The broker is not asked here.'} />
+                    <Untrusted text={brokerNote ?? 'This monitor does not query a broker.'} />
                   </div>
                   <p className="muted">Everything else on this page comes from the database and is up to date.</p>
                 </Panel>
               ) : queues.length === 0 ? (
-                <Empty icon="flow" title="The broker has no queue" />
+                <Empty icon="flow" title="The broker has no queues" />
               ) : (
                 <>
                   {brokerNote && (
@@ -82,7 +82,7 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                     </p>
                   )}
                   <Table
-                    label="Queues"
+                    label="Broker queues"
                     testId="queues"
                     rows={queues.toSorted((a, b) => b.ready - a.ready)}
                     id={row => row.queue}
@@ -99,7 +99,7 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                       {
                         key: 'consumers',
                         head: 'Consumers',
-                        hint: 'Processes that take messages from it',
+                        hint: 'Processes that consume the queue',
                         align: 'end',
                         cell: row =>
                           row.consumers === 0 ? (

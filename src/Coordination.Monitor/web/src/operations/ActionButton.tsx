@@ -19,7 +19,7 @@ interface Props {
 
 export const useRoleWhy = (role: Role): string | null => {
   const { data: me } = useMe()
-  return me && !hasRole(me, role) ? `It needs the role ${role}, which you do not have.` : null
+  return me && !hasRole(me, role) ? `This action requires the ${role} role.` : null
 }
 /** The same in a menu. */
 export const ActionItem = ({ intent, label }: { intent: Intent; label: string }) => (
@@ -37,7 +37,7 @@ export const ActionItem = ({ intent, label }: { intent: Intent; label: string })
 export const ActionButton = ({ intent, offer, role = 'operator', label, icon, small, why, look }: Props) => {
   const roleWhy = useRoleWhy(role)
   const words = kinds[intent.kind]
-  const reason = why ?? (offer ? (offer.enabled ? null : (offer.why ?? 'Not possible now.')) : roleWhy)
+  const reason = why ?? (offer ? (offer.enabled ? null : (offer.why ?? 'This action is not available now.')) : roleWhy)
   return (
     <Button
       icon={icon}

@@ -71,15 +71,15 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
     unsaid ??
     (preview.isPending ? 'The dry run is not finished.' : null) ??
     (preview.error ? 'The dry run failed.' : null) ??
-    (found && found.problems.length > 0 ? 'Solve the problems above first.' : null) ??
-    (bulk && found?.count === 0 ? 'There is nothing to do.' : null) ??
-    (needsReason(request) && reason.trim() === '' ? 'Say why first.' : null) ??
-    (mustType && typed.replaceAll(/[\s,.]/g, '') !== String(found.count) ? 'Type the number first.' : null) ??
-    (mutation.isPending ? 'On its way.' : null)
+    (found && found.problems.length > 0 ? 'Fix the problems above first.' : null) ??
+    (bulk && found?.count === 0 ? 'No target matches.' : null) ??
+    (needsReason(request) && reason.trim() === '' ? 'Enter a reason first.' : null) ??
+    (mustType && typed.replaceAll(/[\s,.]/g, '') !== String(found.count) ? 'Type the number of targets first.' : null) ??
+    (mutation.isPending ? 'The request is being sent.' : null)
 
   return (
     <Dialog
-      title={bulk ? `${words.verb}: many at once` : words.verb}
+      title={bulk ? `${words.verb} (bulk operation)` : words.verb}
       onClose={closeIntent}
       testId="operation-dialog"
       footer={
@@ -96,7 +96,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
       <p>{words.says}</p>
       <ParameterForm intent={intent} value={parameters} change={setParameters} />
       {unsaid === null && preview.isPending && <Loading rows={3} label="Dry run" />}
-      {preview.error && <ErrorPanel error={preview.error} retry={() => void preview.refetch()} what="what would happen" />}
+      {preview.error && <ErrorPanel error={preview.error} retry={() => void preview.refetch()} what="the dry run" />}
       {found && <Preview preview={found} bulk={bulk} />}
       <label className={control.field}>
         <span>Reason{needsReason(request) ? '' : ' (optional)'}</span>
@@ -105,7 +105,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
           value={reason}
           required={needsReason(request)}
           onChange={event => setReason(event.target.value)}
-          placeholder="For whoever reads the audit later"
+          placeholder="Recorded in the audit log"
           data-testid="operation-reason"
         />
       </label>
@@ -123,7 +123,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
       )}
       {preview.data?.commandLine && <CommandLine text={preview.data.commandLine} />}
       {mutation.error && <ErrorPanel error={mutation.error} retry={() => mutation.mutate()} />}
-      {failure && <ErrorPanel error={new Error(revealedText(failure.detail ?? 'It could not be done.'))} />}
+      {failure && <ErrorPanel error={new Error(revealedText(failure.detail ?? 'The operation failed.'))} />}
     </Dialog>
   )
 }

@@ -40,7 +40,7 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
   return (
     <Page
       title={verb}
-      crumbs={[{ href: '/operations', text: 'Actions' }]}
+      crumbs={[{ href: '/operations', text: 'Operations' }]}
       note={
         operation && (
           <>
@@ -59,7 +59,7 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
             ) : (
               <Button
                 icon="pause"
-                why={ended ? 'It has ended.' : roleWhy}
+                why={ended ? 'The operation has ended.' : roleWhy}
                 onClick={() => steering.mutate('suspend')}
                 data-testid="operation-suspend"
               >
@@ -68,11 +68,11 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
             )}
             <Button
               look="danger"
-              why={ended ? 'It has ended.' : roleWhy}
+              why={ended ? 'The operation has ended.' : roleWhy}
               onClick={() => steering.mutate('cancel')}
               data-testid="operation-cancel"
             >
-              Cancel the rest
+              Cancel remaining targets
             </Button>
           </>
         )
@@ -95,8 +95,8 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
                     <Untrusted text={data.by} line /> <span className="muted">via {data.via}</span>
                   </>,
                 ],
-                ['Begun', <When at={data.createdAt} />],
-                ['Took', <Lasted from={data.createdAt} to={data.endedAt} />],
+                ['Started', <When at={data.createdAt} />],
+                ['Duration', <Lasted from={data.createdAt} to={data.endedAt} />],
                 ['Reason', <Untrusted text={data.reason} none="none given" />],
                 data.select && ['Selected by', <Selection operation={data} />],
               ]}
@@ -110,7 +110,7 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
               }
             >
               {data.items.length === 0 ? (
-                <Empty title="Nothing was touched yet" icon="ops" />
+                <Empty title="No target has been processed yet" icon="ops" />
               ) : (
                 <Table
                   label="Targets"
@@ -132,7 +132,7 @@ export const OperationPage = ({ params }: { params: Record<string, string | unde
                           <Untrusted text={item.target} mono />
                         ),
                     },
-                    { key: 'detail', head: 'What happened', wide: true, cell: item => <Untrusted text={item.detail} none="–" /> },
+                    { key: 'detail', head: 'Result', wide: true, cell: item => <Untrusted text={item.detail} none="–" /> },
                   ]}
                 />
               )}

@@ -15,18 +15,18 @@ import { Progress } from './Progress'
 export const OperationsPage = () => {
   const query = usePages<Operations>('operations', '/operations')
   return (
-    <Page title="Actions" note="What people did here, one at a time and many at once">
+    <Page title="Operations" note="Single and bulk actions of operators, with their progress">
       <View query={query} what="the operations">
         {data => {
           const rows = data.pages.flatMap(page => page.rows)
           return rows.length === 0 ? (
-            <Empty title="Nothing was done yet" icon="ops">
+            <Empty title="No operations yet" icon="ops">
               <p>Every retry, cancellation, answer and bulk action from this page, the API or the command line is listed here.</p>
             </Empty>
           ) : (
             <>
               <Table
-                label="Actions"
+                label="Operations"
                 testId="operations"
                 rows={rows}
                 id={row => row.id}
@@ -36,7 +36,7 @@ export const OperationsPage = () => {
                   { key: 'status', head: 'State', cell: row => <Chip mark={operationMark(row.status)} /> },
                   {
                     key: 'kind',
-                    head: 'What',
+                    head: 'Action',
                     cell: row => <Link href={`/operations/${row.id}`}>{kinds[row.kind]?.verb ?? row.kind}</Link>,
                     nowrap: true,
                   },
@@ -62,8 +62,8 @@ export const OperationsPage = () => {
                     ),
                     nowrap: true,
                   },
-                  { key: 'took', head: 'Took', align: 'end', cell: row => <Lasted from={row.createdAt} to={row.endedAt} /> },
-                  { key: 'at', head: 'Begun', align: 'end', cell: row => <Ago at={row.createdAt} suffix=" ago" />, nowrap: true },
+                  { key: 'took', head: 'Duration', align: 'end', cell: row => <Lasted from={row.createdAt} to={row.endedAt} /> },
+                  { key: 'at', head: 'Started', align: 'end', cell: row => <Ago at={row.createdAt} suffix=" ago" />, nowrap: true },
                 ]}
               />
               <More query={query} shown={rows.length} />

@@ -62,7 +62,7 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
     case 'timer.move':
       return (
         <label className={control.field}>
-          <span>Send it</span>
+          <span>Fire the timer</span>
           <select
             className={control.input}
             value={value.delaySeconds ?? 0}
@@ -81,10 +81,10 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
         <label className={control.choice}>
           <input type="checkbox" checked={value.force === true} onChange={event => change({ ...value, force: event.target.checked })} />
           <span>
-            <strong>Even where something stays as it is</strong>
+            <strong>Force cancellation</strong>
             <br />
             <span className="muted">
-              Also runs past the point from which there is no way back, or with effects in doubt. What was done stays done.
+              Also cancel runs that have passed their pivot step or have effects in doubt. Those effects remain.
             </span>
           </span>
         </label>
@@ -94,9 +94,9 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
         <label className={control.choice}>
           <input type="checkbox" checked={value.force === true} onChange={event => change({ ...value, force: event.target.checked })} />
           <span>
-            <strong>Even where something may be done twice</strong>
+            <strong>Allow duplicate effects</strong>
             <br />
-            <span className="muted">Also runs that have done what nobody has undone. The dry run names it.</span>
+            <span className="muted">Also rerun runs with effects that were not compensated. The dry run lists those effects.</span>
           </span>
         </label>
       )
@@ -115,14 +115,14 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
       return value.verdict !== 'happened' || !intent.example ? null : fieldOf(intent.schema).kind !== 'json' ? (
         <SchemaForm
           schema={intent.schema}
-          legend="What the call returned"
+          legend="Result of the call"
           value={value.result}
           change={result => change({ ...value, result })}
           testId="effect-result"
         />
       ) : (
         <label className={control.field}>
-          <span>What the call returned, as JSON</span>
+          <span>Result of the call, as JSON</span>
           <textarea
             className={`${control.input} mono`}
             value={text}
@@ -136,15 +136,15 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
             data-testid="effect-result"
           />
           <span className={control.hint}>
-            {text.trim() !== '' && isUnfinished(text, intent.example) ? 'This is not JSON yet. ' : ''}The step goes on with it as if the
-            call had returned it. It looks like <code>{revealedText(intent.example)}</code>
+            {text.trim() !== '' && isUnfinished(text, intent.example) ? 'This is not valid JSON. ' : ''}The step continues as if the call
+            had returned this value. Example: <code>{revealedText(intent.example)}</code>
           </span>
         </label>
       )
     case 'ballot.report':
       return intent.options ? (
         <Choices
-          legend="What turned out right"
+          legend="Correct option"
           options={intent.options.map(option => [option, option])}
           value={value.right ?? ''}
           pick={right => change({ ...value, right })}
@@ -153,7 +153,7 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
     case 'dead-letter.retry':
       return isBulk(intent) ? (
         <label className={control.field}>
-          <span>At most so many per second</span>
+          <span>Maximum retries per second</span>
           <input
             className={control.input}
             type="number"
@@ -176,9 +176,9 @@ export const initialParameters = (intent: Intent): OperationParameters => ({
 /** What is still to be said, or null. */
 export const missing = (intent: Intent, value: OperationParameters): string | null =>
   intent.kind === 'effect.resolve' && value.verdict === 'happened' && intent.example && !isSaid(fieldOf(intent.schema), value.result)
-    ? 'Give what the call returned first.'
+    ? 'Enter the result of the call first.'
     : intent.kind === 'run.answer' && !isSaid(fieldOf(intent.schema), value.answer)
-      ? 'Give an answer first.'
+      ? 'Enter an answer first.'
       : intent.kind === 'ballot.report' && !value.right
-        ? 'Say what turned out right first.'
+        ? 'Choose the correct option first.'
         : null

@@ -40,7 +40,7 @@ export const Preview = ({ preview, bulk }: { preview: OperationPreview; bulk: bo
     {bulk && (
       <p data-testid="preview-count">
         <span className={css.count}>{count(preview.count)}</span> {preview.count === 1 ? 'target' : 'targets'}, as of{' '}
-        <When at={preview.asOf} clock />. What comes later is not touched.
+        <When at={preview.asOf} clock />. Later matches are not affected.
       </p>
     )}
     <Notice tone="bad" items={preview.problems.map(problem => `${problem.path ? `${problem.path}: ` : ''}${problem.message}`)} />
@@ -48,7 +48,7 @@ export const Preview = ({ preview, bulk }: { preview: OperationPreview; bulk: bo
     {bulk && preview.sample.length > 0 && (
       <div className="stack">
         <span className="muted">
-          {preview.sample.length < preview.count ? `The first ${preview.sample.length} of them` : 'All of them'}
+          {preview.sample.length < preview.count ? `The first ${preview.sample.length} targets` : 'All targets'}
         </span>
         <Sample items={preview.sample} />
       </div>

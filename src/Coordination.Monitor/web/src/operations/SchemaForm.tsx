@@ -119,7 +119,7 @@ const Written = ({ label, hint, value, change, testId }: Omit<Asked<'json'>, 'fi
         }}
         data-testid={testId}
       />
-      <Hint text={hint ?? 'Words, or JSON.'} />
+      <Hint text={hint ?? 'Enter text or JSON.'} />
     </label>
   )
 }

@@ -1,17 +1,17 @@
 import type { CSSProperties } from 'react'
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
-import type { Attention, AttentionKind, Overview, RunStatus, TypicalDuration, WaitRow } from '../api/types'
+import type { Attention, AttentionKind, Overview, RunCount, RunStatus, TypicalDuration, WaitRow } from '../api/types'
 import { OverTime } from '../figures/OverTime'
 import { runCharts } from '../figures/parts'
 import { NextDecision } from '../operations/NextDecision'
-import { useParsed } from '../runs/QueryBar'
-import { fieldFor, printClause } from '../runs/queryText'
+
+import { printClause } from '../runs/queryText'
 import { Chip, Glyph, type Mark } from '../ui/Chip'
 import { count, duration, plural, rate } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { AgentLink, Awaited } from '../ui/Linked'
-import { runMarks, unknownMark, waitMark } from '../ui/marks'
+import { activeMark, runMarks, unknownMark, waitMark } from '../ui/marks'
 import { Page, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { Ago, Until } from '../ui/Time'
@@ -28,7 +28,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   agent: { icon: 'agents', word: 'Agent' },
   outbox: { icon: 'flow', word: 'Outbox' },
   'failed-runs': { icon: 'cross', word: 'Failed runs' },
-  notice: { icon: 'warn', word: 'Not told' },
+  notice: { icon: 'warn', word: 'Notification failed' },
 }
 
 const AttentionItem = ({ item }: { item: Attention }) => (
@@ -49,12 +49,12 @@ const AttentionItem = ({ item }: { item: Attention }) => (
       </span>
       <span className={css.meta}>
         <span>
-          {item.count > 1 ? 'the oldest ' : ''}
+          {item.count > 1 ? 'oldest ' : ''}
           <Ago at={item.since} suffix=" ago" />
         </span>
         {item.until && (
           <span>
-            ends <Until at={item.until} />
+            expires <Until at={item.until} />
           </span>
         )}
       </span>
@@ -79,32 +79,25 @@ const WaitingRun = ({ row }: { row: WaitRow }) =>
 
 const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
   <Table
-    label="Typical durations"
+    label="Duration by plan"
     testId="typical-durations"
     rows={rows.slice(0, 8)}
     id={row => row.name}
     columns={[
       {
         key: 'name',
-        head: 'Kind of run',
+        head: 'Plan',
         cell: row => (
           <Link href={runsOf(clause('name', row.name))}>
             <Untrusted text={row.name} line />
           </Link>
         ),
       },
-      {
-        key: 'median',
-        head: 'p50',
-        hint: 'The median: half of them took no longer',
-        align: 'end',
-        nowrap: true,
-        cell: row => duration(row.medianMs),
-      },
+      { key: 'median', head: 'p50', hint: 'The median duration', align: 'end', nowrap: true, cell: row => duration(row.medianMs) },
       {
         key: 'p95',
         head: 'p95',
-        hint: 'The 95th percentile: 19 of 20 took no longer',
+        hint: 'The 95th percentile of the duration',
         align: 'end',
         nowrap: true,
         cell: row => (
@@ -118,9 +111,29 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
   />
 )
 
-const shownStates = ({ runs }: Overview): readonly RunStatus[] =>
-  order.filter(status => (runs[status] ?? 0) > 0 || status === 'running' || status === 'failed')
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
+const waitingForPeople = 'status:running waits:person'
+
+interface Tile {
+  key: string
+  mark: Mark
+  runs: number
+  query: string
+}
+
+/** A run that waits for a person is stored as running. It has a tile of its own, as it has a status of its own in the list. */
+const tilesOf = ({ runs }: Overview, waiting: RunCount | undefined): readonly Tile[] =>
+  order
+    .filter(status => (runs[status] ?? 0) > 0 || status === 'running' || status === 'failed')
+    .flatMap((status): Tile[] => {
+      const tile = { key: status, mark: runMarks[status] ?? unknownMark(status), runs: runs[status] ?? 0, query: `status:${status}` }
+      if (status !== 'running' || waiting?.total === 0) return [tile]
+      if (!waiting || waiting.more) return [{ ...tile, mark: activeMark }]
+      return [
+        { ...tile, runs: Math.max(0, tile.runs - waiting.total), query: 'status:running -waits:person' },
+        { key: 'waits-for-person', mark: waitMark('person'), runs: waiting.total, query: waitingForPeople },
+      ]
+    })
 
 // Rows of one length, as far as the number allows; four words need more room than the column has in a narrow window.
 const acrossOf = (states: number) => {
@@ -130,8 +143,7 @@ const acrossOf = (states: number) => {
 
 export const OverviewPage = () => {
   const query = useApi<Overview>('overview', '/overview')
-  const parsed = useParsed('')
-  const field = fieldFor('status', parsed.data?.fields)
+  const waiting = useApi<RunCount>('overview', `/runs/count?q=${encodeURIComponent(waitingForPeople)}`).data
   return (
     <Page title="Overview">
       <View query={query} what="the overview" rows={10}>
@@ -141,13 +153,13 @@ export const OverviewPage = () => {
               <Section
                 title="Needs attention"
                 id="attention"
-                note={data.attention.length > 0 ? `${plural(data.attention.length, 'thing')}, the most urgent first` : undefined}
-                actions={<NextDecision words="Decide one after the other" />}
+                note={data.attention.length > 0 ? `${plural(data.attention.length, 'item')}, most urgent first` : undefined}
+                actions={<NextDecision words="Review decisions" />}
               >
                 {data.attention.length === 0 ? (
                   <p className={css.calm}>
                     <Icon name="check" size={18} />
-                    Nothing needs a person now. Ballots, questions, effects in doubt, stuck runs and dead letters appear here.
+                    Nothing needs attention. Escalated ballots, questions, effects in doubt, stuck runs and dead letters appear here.
                   </p>
                 ) : (
                   <ul className={css.list}>
@@ -162,24 +174,16 @@ export const OverviewPage = () => {
             <div className="stack" style={{ gap: 20 }}>
               <Section title="Runs by status" id="states">
                 <div className={css.states}>
-                  <div className={css.counts} style={acrossOf(shownStates(data).length)}>
-                    {shownStates(data).map(status => {
-                      const mark = runMarks[status] ?? unknownMark(status)
-                      return (
-                        <Link
-                          key={status}
-                          href={`/runs?q=${encodeURIComponent(`${field}:${status}`)}`}
-                          className={css.count}
-                          data-testid={`state-${status}`}
-                        >
-                          <b>{count(data.runs[status] ?? 0)}</b>
-                          <span>
-                            <Glyph mark={mark} />
-                            {mark.word}
-                          </span>
-                        </Link>
-                      )
-                    })}
+                  <div className={css.counts} style={acrossOf(tilesOf(data, waiting).length)}>
+                    {tilesOf(data, waiting).map(tile => (
+                      <Link key={tile.key} href={runsOf(tile.query)} className={css.count} data-testid={`state-${tile.key}`}>
+                        <b>{count(tile.runs)}</b>
+                        <span>
+                          <Glyph mark={tile.mark} />
+                          {tile.mark.word}
+                        </span>
+                      </Link>
+                    ))}
                   </div>
                 </div>
               </Section>
@@ -200,15 +204,15 @@ export const OverviewPage = () => {
                 </div>
               </Section>
               {data.typical.length > 0 && (
-                <Section title="Typical durations" id="typical" note="of runs that completed lately">
+                <Section title="Duration by plan" id="typical" note="exact, for the latest completed runs">
                   <Typical rows={data.typical} />
                 </Section>
               )}
             </div>
             <div className={css.whole}>
-              <Section title="Longest waits" id="waits" note="steps that have not moved, equal ones as one">
+              <Section title="Longest waits" id="waits" note="steps without progress, grouped by plan and step">
                 {data.waits.length === 0 ? (
-                  <Empty title="Nothing waits" icon="clock" />
+                  <Empty title="No step is waiting" icon="clock" />
                 ) : (
                   <Table
                     label="Longest waits"
@@ -217,7 +221,7 @@ export const OverviewPage = () => {
                     tone={row => (row.kind === 'person' || row.kind === 'ballot' ? 'vote' : undefined)}
                     copy={row => row.runId}
                     columns={[
-                      { key: 'kind', head: 'Waits', cell: row => <Chip mark={waitMark(row.kind)} /> },
+                      { key: 'kind', head: 'State', cell: row => <Chip mark={waitMark(row.kind)} /> },
                       { key: 'run', head: 'Run', cell: row => <WaitingRun row={row} /> },
                       {
                         key: 'step',
@@ -237,7 +241,7 @@ export const OverviewPage = () => {
                       },
                       {
                         key: 'what',
-                        head: 'For what',
+                        head: 'Waiting for',
                         wide: true,
                         cell: row =>
                           row.count > 1 && row.kind === 'ballot' ? (
@@ -249,7 +253,7 @@ export const OverviewPage = () => {
                       {
                         key: 'since',
                         head: 'Since',
-                        hint: 'Of several: the one that has waited longest',
+                        hint: 'For a group, the longest wait',
                         align: 'end',
                         cell: row => (row.since ? <Ago at={row.since} /> : '–'),
                       },

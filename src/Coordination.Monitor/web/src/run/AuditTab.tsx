@@ -10,12 +10,12 @@ export const AuditTab = () => {
   const query = usePages<AuditPage>(topic, `/runs/${id}/audit`)
   return (
     <>
-      <ShowsNow why="It lists everything people did up to now." />
-      <View query={query} what="the audit">
+      <ShowsNow why="The audit log lists all actions up to now." />
+      <View query={query} what="the audit log">
         {data => {
           const rows = data.pages.flatMap(page => page.rows)
           return rows.length === 0 ? (
-            <Empty icon="audit" title="No person did anything to this run" />
+            <Empty icon="audit" title="The audit log has no entries for this run" />
           ) : (
             <>
               <AuditTable rows={rows} inRun />

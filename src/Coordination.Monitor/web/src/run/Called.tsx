@@ -11,7 +11,7 @@ export const Called = ({ step }: { step: string }) => {
   const runs = useRun().detail.children?.rows.filter(run => run.stepId === step) ?? []
   return (
     runs.length > 0 && (
-      <ul className={css.called} aria-label="Called runs" data-testid="called">
+      <ul className={css.called} aria-label="Child runs" data-testid="called">
         {runs.map(run => (
           <li key={run.runId}>
             <Chip mark={runMarks[run.status] ?? unknownMark(run.status)} />
@@ -30,5 +30,5 @@ export const Called = ({ step }: { step: string }) => {
 export const MoreCalled = () => {
   const { children } = useRun().detail
   const more = children ? children.total - children.rows.length : 0
-  return more > 0 && <p className={`${css.called} muted`}>and {count(more)} more called runs</p>
+  return more > 0 && <p className={`${css.called} muted`}>and {count(more)} more child runs</p>
 }

@@ -5,7 +5,7 @@ import css from './run.module.css'
 /** Who asked to stop a run, or to undo it, as they called themselves, and why if they said so. On two lines: a name cannot look like a name with a reason. */
 export const Cancelled = ({ cancel, what = 'Cancellation' }: { cancel: RunCancel; what?: string }) => (
   <p className={css.why} data-testid="cancelled">
-    <span className="muted">{what} asked for by </span>
+    <span className="muted">{what} requested by </span>
     <strong>
       <Untrusted text={cancel.by} line />
     </strong>

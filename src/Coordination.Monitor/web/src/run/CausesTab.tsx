@@ -34,8 +34,8 @@ const backward: Record<CausalEdge['kind'], string> = {
   voted: 'vote in',
   decided: 'decided by',
   depends: 'needs',
-  undoes: 'undone for',
-  parked: 'parked from',
+  undoes: 'compensated by',
+  parked: 'dead-lettered from',
   holds: 'held by',
   read: 'read by',
   wrote: 'written by',
@@ -123,31 +123,31 @@ export const CausesTab = () => {
               />
               {near && (
                 <Button small icon="cross" onClick={() => set({ node: null })}>
-                  Only what belongs to <Untrusted text={name(node)} line />
+                  Show only items related to <Untrusted text={name(node)} line />
                 </Button>
               )}
               <span className="muted">
-                {rows.length} of {plural(graph.nodes.length, 'thing')}
-                {graph.more ? ' (the first; there are more)' : ''}
+                {rows.length} of {plural(graph.nodes.length, 'item')}
+                {graph.more ? ' (only the first are shown)' : ''}
               </span>
-              {at !== null && <span className="muted">Timers and locks are known of now only.</span>}
+              {at !== null && <span className="muted">Timers and locks are available only for the present.</span>}
             </div>
             {rows.length === 0 ? (
-              <Empty icon="search" title="Nothing fits" />
+              <Empty icon="search" title="Nothing matches" />
             ) : (
               <Table
-                label="What caused what"
+                label="Causes and consequences"
                 testId="causes"
                 rows={rows}
                 id={row => row.id}
                 copy={row => row.id}
                 selected={row => row.id === node}
                 columns={[
-                  { key: 'at', head: 'At', cell: row => (row.at ? <When at={row.at} clock ms /> : '–') },
+                  { key: 'at', head: 'Time', cell: row => (row.at ? <When at={row.at} clock ms /> : '–') },
                   { key: 'kind', head: 'Kind', cell: row => <Tag tone={tones[row.kind]}>{words(row.kind)}</Tag>, nowrap: true },
                   {
                     key: 'label',
-                    head: 'What',
+                    head: 'Item',
                     cell: row => (
                       <>
                         <Button
@@ -155,7 +155,7 @@ export const CausesTab = () => {
                           look="quiet"
                           className="bleed"
                           onClick={() => set({ node: row.id === node ? null : row.id })}
-                          title="Only what caused it and what it caused"
+                          title="Show only its causes and consequences"
                         >
                           <Untrusted text={label(row)} line />
                         </Button>
@@ -185,7 +185,7 @@ export const CausesTab = () => {
                   { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line none="–" /> },
                   {
                     key: 'before',
-                    head: 'Because of',
+                    head: 'Caused by',
                     wide: true,
                     cell: row =>
                       (before.get(row.id) ?? []).slice(0, 6).map(edge => (

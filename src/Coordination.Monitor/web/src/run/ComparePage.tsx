@@ -70,10 +70,10 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
         key={`${a} ${b}`}
       >
         <label className="row">
-          A <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="a" defaultValue={a} placeholder="Id of a run" />
+          A <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="a" defaultValue={a} placeholder="Run id" />
         </label>
         <label className="row">
-          B <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="b" defaultValue={b} placeholder="Id of a run" />
+          B <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="b" defaultValue={b} placeholder="Run id" />
         </label>
         <Button type="submit">Compare</Button>
       </form>
@@ -95,7 +95,7 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                 <Panel tone="warn" testId="first-difference">
                   <div className="row">
                     <Icon name="warn" />
-                    <strong>They part here</strong>
+                    <strong>First difference</strong>
                     {data.first.stepId && <Tag>{data.first.stepId}</Tag>}
                     {data.first.seqA !== null && <Link href={`/runs/${a}/state?at=${data.first.seqA}`}>A at event {data.first.seqA}</Link>}
                     {data.first.seqB !== null && <Link href={`/runs/${b}/state?at=${data.first.seqB}`}>B at event {data.first.seqB}</Link>}
@@ -106,11 +106,11 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                 <Panel>
                   <div className="row">
                     <Icon name="check" />
-                    Their histories do not differ.
+                    Both runs have the same sequence of events.
                   </div>
                 </Panel>
               )}
-              <Section title="Whole runs" id="fields">
+              <Section title="Run summary" id="fields">
                 <Table
                   label="Differences of the runs"
                   rows={data.fields}
@@ -126,7 +126,7 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
               <Section
                 title="Step by step"
                 id="steps"
-                note={`${data.steps.filter(step => step.same).length} of ${data.steps.length} are the same`}
+                note={`${data.steps.filter(step => step.same).length} of ${data.steps.length} have the same status; payloads are not compared`}
               >
                 <Table
                   label="Steps compared"
@@ -137,10 +137,10 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                     { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
                     {
                       key: 'same',
-                      head: 'Same',
+                      head: 'Result',
                       cell: row =>
                         row.same ? (
-                          'same'
+                          'same status'
                         ) : !row.inA ? (
                           <Tag tone="warn">only in B</Tag>
                         ) : !row.inB ? (

@@ -25,12 +25,12 @@ export const EffectsTab = () => {
   const attempt = (row: JournalPage['rows'][number]) => (row.compensating ? row.attempt - (tries.get(row.stepId) ?? 0) : row.attempt)
   return (
     <div className="stack" style={{ gap: 24 }}>
-      <Section title="Effects" id="effects" note="what this run changed in the world">
+      <Section title="Effects" id="effects" note="changes that this run made to external systems">
         <View query={effects} what="the effects">
           {data =>
             data.rows.length === 0 ? (
-              <Empty icon="bolt" title="No effect yet">
-                <p>Tools that change something outside announce it first; each appears here with its key.</p>
+              <Empty icon="bolt" title="No effects yet">
+                <p>Each call of a tool that changes an external system appears here with its idempotency key.</p>
               </Empty>
             ) : (
               <>
@@ -41,12 +41,12 @@ export const EffectsTab = () => {
           }
         </View>
       </Section>
-      <Section title="Journal" id="journal" note="every call of a tool or a model, in order; each is announced before it is made">
+      <Section title="Journal" id="journal" note="every tool call and model call, in order">
         <View query={journal} what="the journal">
           {data => {
             const rows = data.pages.flatMap(page => page.rows)
             return rows.length === 0 ? (
-              <Empty icon="audit" title="Nothing in the journal" />
+              <Empty icon="audit" title="The journal is empty" />
             ) : (
               <>
                 <Table
@@ -57,17 +57,17 @@ export const EffectsTab = () => {
                   tone={row => (row.code ? 'bad' : row.compensating ? 'undo' : undefined)}
                   columns={[
                     { key: 'seq', head: '#', align: 'end', cell: row => <span className="muted">{row.seq}</span> },
-                    { key: 'at', head: 'At', cell: row => <When at={row.at} clock ms /> },
+                    { key: 'at', head: 'Time', cell: row => <When at={row.at} clock ms /> },
                     {
                       key: 'kind',
-                      head: 'What',
+                      head: 'Entry',
                       cell: row => (
                         <>
                           {journalWords[row.kind] ?? words(row.kind)}
                           {row.compensating && (
                             <>
                               {' '}
-                              <Tag tone="undo">undo</Tag>
+                              <Tag tone="undo">compensation</Tag>
                             </>
                           )}
                         </>
@@ -81,7 +81,10 @@ export const EffectsTab = () => {
                         <>
                           <Untrusted text={row.stepId} line />
                           {attempt(row) > 1 && (
-                            <span className="muted" title={row.compensating ? `try ${attempt(row)} to undo it` : `attempt ${attempt(row)}`}>
+                            <span
+                              className="muted"
+                              title={row.compensating ? `compensation attempt ${attempt(row)}` : `attempt ${attempt(row)}`}
+                            >
                               {' '}
                               ↻{attempt(row)}
                             </span>
@@ -120,7 +123,7 @@ export const EffectsTab = () => {
                     { key: 'cost', head: 'Cost', align: 'end', cell: row => (row.costMicroUsd === null ? '–' : money(row.costMicroUsd)) },
                     {
                       key: 'took',
-                      head: <span title="The call alone, as the worker measured it; the step took longer">Call took</span>,
+                      head: <span title="The duration of the call alone, as measured by the worker">Duration</span>,
                       align: 'end',
                       nowrap: true,
                       cell: row => (row.durationMs === null ? '–' : row.durationMs === 0 ? '< 1 ms' : duration(row.durationMs)),

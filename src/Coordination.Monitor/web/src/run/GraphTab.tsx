@@ -26,7 +26,7 @@ const widestOf = (room: number): number => (room < 700 ? Math.ceil(room / 0.85) 
 const Tree = ({ steps, pick, picked }: { steps: readonly StepView[]; pick: (id: string) => void; picked: string }) => {
   const deep = depths(steps)
   return (
-    <ul className={css.tree} aria-label="Steps, the earlier ones first" data-testid="graph-text">
+    <ul className={css.tree} aria-label="Steps in dependency order" data-testid="graph-text">
       {steps
         .toSorted((a, b) => (deep.get(a.stepId) ?? 0) - (deep.get(b.stepId) ?? 0) || a.position - b.position)
         .map(step => (
@@ -69,7 +69,7 @@ export const GraphTab = () => {
   return (
     <div ref={page}>
       {detail.steps.length === 0 ? (
-        <Empty title="No step yet" icon="flow">
+        <Empty title="No steps yet" icon="flow">
           <p>Steps appear as soon as the plan is accepted.</p>
         </Empty>
       ) : (
@@ -80,14 +80,14 @@ export const GraphTab = () => {
             </span>
             {expanded.size > 0 && (
               <Button small onClick={() => setExpanded(new Set())}>
-                Fold fan-outs
+                Collapse fan-outs
               </Button>
             )}
             <span className="grow" />
             <Button
               small
               icon="download"
-              why={laid === null ? 'It is still laid out.' : null}
+              why={laid === null ? 'The layout is still being computed.' : null}
               onClick={() => laid && download(`run-${detail.run.runId}.svg`, 'image/svg+xml', graphSvg(model, laid))}
               data-testid="graph-svg"
             >
@@ -98,7 +98,7 @@ export const GraphTab = () => {
           {textTwin ? (
             <Tree steps={detail.steps} pick={pick} picked={picked} />
           ) : laid === null || room === 0 ? (
-            <Loading rows={6} label="Laying out" />
+            <Loading rows={6} label="Computing the layout" />
           ) : (
             <GraphView
               // Another layout is looked at anew.

@@ -7,7 +7,7 @@ import { Untrusted } from '../ui/Untrusted'
 import css from './graph.module.css'
 import { edgeShapes, nodeHeight, nodeWidth, type Laid } from './graphLines'
 import { nodeText, worst, type GraphModel, type GraphNode } from './graphModel'
-import type { Point } from './layout.worker'
+import type { Point } from './layout'
 
 /** From so many nodes on it has a window of its own, which opens on what needs to be seen. */
 const many = 40
@@ -228,10 +228,10 @@ export const GraphView = ({ model, laid, room, picked, pick }: Props) => {
       {isLarge && seen && <SmallMap model={model} laid={laid} seen={seen} go={centre} />}
       {!isWhole && (
         <div className={css.zoom}>
-          <Button small icon="minus" aria-label="Smaller" onClick={() => zoomTo(zoom / 1.25)} />
-          <Button small icon="plus" aria-label="Larger" onClick={() => zoomTo(zoom * 1.25)} />
-          <Button small icon="fit" aria-label="All of it" onClick={() => zoomTo(whole)} />
-          <span className="muted">Ctrl and the wheel zoom, too</span>
+          <Button small icon="minus" aria-label="Zoom out" onClick={() => zoomTo(zoom / 1.25)} />
+          <Button small icon="plus" aria-label="Zoom in" onClick={() => zoomTo(zoom * 1.25)} />
+          <Button small icon="fit" aria-label="Fit to view" onClick={() => zoomTo(whole)} />
+          <span className="muted">Hold Ctrl and scroll to zoom</span>
         </div>
       )}
     </div>

@@ -28,7 +28,7 @@ const rowHeight = 36
 const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length - 1)}…` : text)
 
 const nameOf = (arrow: MessageArrow): string =>
-  `${arrow.contract}${arrow.attempt !== null && arrow.attempt > 1 ? ` ↻${arrow.attempt}` : ''}${arrow.kind === 'dead' ? ' ✕ parked' : ''}`
+  `${arrow.contract}${arrow.attempt !== null && arrow.attempt > 1 ? ` ↻${arrow.attempt}` : ''}${arrow.kind === 'dead' ? ' ✕ dead letter' : ''}`
 const Arrow = ({
   arrow,
   from,
@@ -184,10 +184,10 @@ const Detail = ({ arrow }: { arrow: MessageArrow }) => {
       <Facts
         items={[
           ['Message', <Id id={arrow.messageId} what="message id" full />],
-          ['At', <When at={arrow.at} ms />],
+          ['Time', <When at={arrow.at} ms />],
           ['From', <Party of={arrow} name={arrow.from} />],
           ['To', <Party of={arrow} name={arrow.to} />],
-          arrow.causationId !== null && ['Because of', <Id id={arrow.causationId} what="message id" />],
+          arrow.causationId !== null && ['Caused by', <Id id={arrow.causationId} what="message id" />],
           arrow.stepId !== null && ['Step', <Untrusted text={arrow.stepId} line />],
           arrow.attempt !== null && ['Attempt', arrow.attempt],
           arrow.seq !== null && [
@@ -219,7 +219,7 @@ export const MessagesTab = () => {
             <div className={css.tools}>
               <span className="muted">
                 {plural(arrows.length, 'message')}
-                {flow.more ? ' (the first; there are more)' : ''}, {plural(flow.lanes.length, 'participant')}
+                {flow.more ? ' (only the first are shown)' : ''}, {plural(flow.lanes.length, 'participant')}
               </span>
               <span className="grow" />
               <Button
@@ -233,7 +233,7 @@ export const MessagesTab = () => {
               <TwinToggle diagram="diagram" />
             </div>
             {arrows.length === 0 ? (
-              <Empty title="No message yet" icon="flow" />
+              <Empty title="No messages yet" icon="flow" />
             ) : textTwin ? (
               <Table
                 label="Messages as text"
@@ -241,7 +241,7 @@ export const MessagesTab = () => {
                 id={row => row.messageId}
                 copy={row => row.messageId}
                 columns={[
-                  { key: 'at', head: 'At', cell: row => <When at={row.at} clock ms /> },
+                  { key: 'at', head: 'Time', cell: row => <When at={row.at} clock ms /> },
                   { key: 'from', head: 'From', cell: row => <Party of={row} name={row.from} /> },
                   { key: 'to', head: 'To', cell: row => <Party of={row} name={row.to} /> },
                   {

@@ -44,7 +44,7 @@ export const ShowsNow = ({ why }: { why: string }) => {
     <div className={css.showsNow} role="status" data-testid="shows-now">
       <Icon name="clock" />
       <span className="grow">
-        <strong>This tab shows now, not the moment chosen.</strong> {why}
+        <strong>This view shows the present, not the selected event.</strong> {why}
       </span>
       <Button small onClick={() => setAt(null)}>
         Back to now

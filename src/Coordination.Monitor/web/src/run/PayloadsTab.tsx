@@ -1,7 +1,8 @@
 import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { Payloads } from '../api/types'
-import { bytes, pretty, withCents } from '../ui/format'
+import { bytes } from '../ui/format'
 import { Button } from '../ui/Button'
+import { Json } from '../ui/Json'
 import { words } from '../ui/marks'
 import { Section } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
@@ -12,10 +13,10 @@ import { asOf, useRun } from './context'
 import css from './run.module.css'
 
 const payloadWords: Record<string, string> = {
-  input: 'what it was given',
-  output: 'what it answered',
-  answer: 'a person’s answer',
-  'undo-input': 'what its undo was given',
+  input: 'input',
+  output: 'output',
+  answer: 'human answer',
+  'undo-input': 'compensation input',
 }
 
 /** Read only by whoever may, and only when opened: each reading is written down. */
@@ -27,10 +28,9 @@ export const PayloadsTab = () => {
   if (me && !may)
     return (
       <div data-testid="payloads-locked">
-        <Empty icon="lock" title="The contents are hidden">
+        <Empty icon="lock" title="The payloads are hidden">
           <p>
-            Reading what agents were given and what they answered needs the role <strong>payload reader</strong>, and every reading is
-            written into the audit. Everything else on this page can be seen without it.
+            Reading the inputs and outputs of agents requires the <strong>payload-reader</strong> role. The audit log records every read.
           </p>
         </Empty>
       </div>
@@ -39,10 +39,10 @@ export const PayloadsTab = () => {
     <View query={query} what="the payloads">
       {data =>
         data.rows.length === 0 ? (
-          <Empty icon="audit" title="No payload is kept" />
+          <Empty icon="audit" title="No payloads are stored" />
         ) : (
           <div className="stack" style={{ gap: 20 }}>
-            <p className="muted">In the order they were used. This reading was written into the audit.</p>
+            <p className="muted">Payloads are listed in order of use. The audit log records that you read them.</p>
             {data.rows.map((row, index) => (
               <Section
                 key={`${row.stepId} ${row.kind} ${row.seq} ${index}`}
@@ -68,19 +68,17 @@ export const PayloadsTab = () => {
                         )}
                       </>
                     ) : (
-                      ' · came with the plan, not used'
+                      ' · submitted with the plan, not used'
                     )}
                   </>
                 }
               >
-                <pre
+                <Json
                   className={css.body}
-                  tabIndex={0}
-                  role="group"
-                  aria-label={`${payloadWords[row.kind] ?? words(row.kind)} of ${revealedText(row.stepId)}`}
-                >
-                  <Untrusted text={withCents(pretty(row.body))} mono max={2_000} />
-                </pre>
+                  value={row.body}
+                  label={`${payloadWords[row.kind] ?? words(row.kind)} of ${revealedText(row.stepId)}`}
+                  max={2_000}
+                />
               </Section>
             ))}
           </div>

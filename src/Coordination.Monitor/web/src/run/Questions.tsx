@@ -25,7 +25,7 @@ const Resolve = ({ detail, question }: { detail: RunDetail; question: string }) 
     <>
       <Button
         look="primary"
-        why={roleWhy ?? (effect ? null : query.isPending ? 'Reading the effect.' : 'Nobody is asked about this effect any more.')}
+        why={roleWhy ?? (effect ? null : query.isPending ? 'The effect is loading.' : 'This effect is no longer in doubt.')}
         onClick={() => setOpen(effect ?? null)}
         data-testid="resolve-question"
       >
@@ -45,10 +45,10 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
       <Icon name="person" size={16} />
       <div className="stack" style={{ gap: 4 }}>
         <span className="muted">
-          <Untrusted text={step.stepId} line /> asks
+          Step <Untrusted text={step.stepId} line /> has a question
           {question.askedAt && (
             <>
-              , since <Ago at={question.askedAt} />
+              , waiting for <Ago at={question.askedAt} />
             </>
           )}
         </span>
@@ -61,7 +61,7 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
       ) : sent !== null && sent === id ? (
         <p className="row" role="status">
           <Icon name="check" />
-          Your answer is on its way. <NextDecision />
+          Your answer was submitted. <NextDecision />
         </p>
       ) : (
         <ActionButton
@@ -73,7 +73,7 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
             targets: [{ run: detail.run.runId, step: step.stepId, ...(id !== null && { question: id }) }],
             options: question.options,
             schema: question.schema,
-            about: <Untrusted text={question.text} />,
+            about: <Untrusted text={withCents(question.text)} />,
             onDone: () => setSent(id),
           }}
         />
@@ -103,7 +103,7 @@ export const Questions = ({ detail }: { detail: RunDetail }) => (
               <strong>
                 <Untrusted text={step.answeredBy} line />
               </strong>
-              , <When at={step.answeredAt} />. <Link href={`/runs/${detail.run.runId}/payloads`}>What was answered</Link> is kept with the
+              , <When at={step.answeredAt} />. <Link href={`/runs/${detail.run.runId}/payloads`}>The answer</Link> is stored with the
               payloads.
             </span>
           </p>

@@ -1,4 +1,4 @@
-import { Suspense, type ComponentType } from 'react'
+import { Suspense, useState, type ComponentType } from 'react'
 import { Link } from 'wouter'
 import { apiUrl } from '../api/client'
 import { useApi } from '../api/queries'
@@ -6,7 +6,7 @@ import type { RunDetail } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Boundary } from '../app/Boundary'
 import { decidedBy } from '../ballots/words'
-import { buttonClass } from '../ui/Button'
+import { Button, buttonClass } from '../ui/Button'
 import { runChoices } from '../stops/choices'
 import { StopButton } from '../stops/StopButton'
 import { Chip, Tag } from '../ui/Chip'
@@ -26,12 +26,14 @@ import { Loading, View } from '../ui/View'
 import { AuditTab } from './AuditTab'
 import { Cancelled } from './Cancelled'
 import { CausesTab } from './CausesTab'
-import { asOf, RunValue } from './context'
+import { asOf, RunValue, useRun } from './context'
+import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
 import { Questions } from './Questions'
+import { RemainingEffects } from './RemainingEffects'
 import css from './run.module.css'
 import { Slider } from './Slider'
 import { StateTab } from './StateTab'
@@ -45,22 +47,79 @@ const GraphTab = chunk(async () => (await import('./GraphTab')).GraphTab)
 /** What is done to the run itself, and not to something of it. */
 const ofRun: ReadonlySet<string> = new Set(['run.cancel', 'run.undo', 'run.again'])
 
-const tabs: readonly (readonly [key: string, name: string, view: ComponentType])[] = [
-  ['timeline', 'Timeline', TimelineTab],
-  ['graph', 'Graph', GraphTab],
-  ['messages', 'Messages', MessagesTab],
-  ['state', 'State', StateTab],
-  ['votes', 'Votes', VotesTab],
-  ['effects', 'Effects', EffectsTab],
-  ['waits', 'Waits', WaitsTab],
-  ['payloads', 'Payloads', PayloadsTab],
-  ['causes', 'Causes', CausesTab],
-  ['audit', 'Audit', AuditTab],
+interface RunView {
+  key: string
+  name: string
+  Content: ComponentType
+}
+const timeline: RunView = { key: 'timeline', name: 'Timeline', Content: TimelineTab }
+
+/** Five tabs, each with one or more views. The key of a view is the last segment of its address. */
+const tabs: readonly { name: string; views: readonly [RunView, ...RunView[]] }[] = [
+  {
+    name: 'Trace',
+    views: [timeline, { key: 'graph', name: 'Graph', Content: GraphTab }, { key: 'waits', name: 'Waits', Content: WaitsTab }],
+  },
+  { name: 'Conversation', views: [{ key: 'conversation', name: 'Conversation', Content: ConversationTab }] },
+  {
+    name: 'Effects',
+    views: [
+      { key: 'effects', name: 'Effects', Content: EffectsTab },
+      { key: 'votes', name: 'Ballots', Content: VotesTab },
+    ],
+  },
+  { name: 'Data', views: [{ key: 'payloads', name: 'Data', Content: PayloadsTab }] },
+  {
+    name: 'History',
+    views: [
+      { key: 'state', name: 'Events', Content: StateTab },
+      { key: 'messages', name: 'Messages', Content: MessagesTab },
+      { key: 'causes', name: 'Causes', Content: CausesTab },
+      { key: 'audit', name: 'Audit log', Content: AuditTab },
+    ],
+  },
 ]
+
+const Tabs = ({ view }: { view: RunView }) => {
+  const { id, at, detail } = useRun()
+  const href = ({ key }: RunView) => asOf(`/runs/${id}${key === 'timeline' ? '' : `/${key}`}`, at)
+  const current = tabs.find(tab => tab.views.includes(view))
+  const views = current?.views.filter(one => one.key !== 'votes' || one === view || detail.ballots.length > 0) ?? []
+  return (
+    <>
+      <div className={css.bar}>
+        <nav className={control.tabs} aria-label="Tabs of the run">
+          {tabs.map(tab => (
+            <Link
+              key={tab.name}
+              href={href(tab.views[0])}
+              aria-current={tab === current ? 'page' : undefined}
+              data-testid={`tab-${tab.name.toLowerCase()}`}
+            >
+              {tab.name}
+            </Link>
+          ))}
+        </nav>
+        <Slider last={detail.lastSeq} />
+      </div>
+      {views.length > 1 && (
+        <nav className={css.views} aria-label={`Views of ${current?.name}`}>
+          {views.map(one => (
+            <Link key={one.key} href={href(one)} aria-current={one === view ? 'page' : undefined} data-testid={`to-${one.key}`}>
+              {one.name}
+            </Link>
+          ))}
+        </nav>
+      )}
+    </>
+  )
+}
 
 const Head = ({ detail }: { detail: RunDetail }) => {
   const { run } = detail
   const down = votedDown(detail)
+  // On a phone the facts are collapsed, so that the timeline is on the first screen.
+  const [expanded, setExpanded] = useState(false)
   return (
     <>
       <p className={css.story}>
@@ -69,19 +128,21 @@ const Head = ({ detail }: { detail: RunDetail }) => {
       {down ? (
         <p className={css.why}>
           {decidedBy(down).replace(/^./, first => first.toUpperCase())} decided{' '}
-          <strong>{down.option === null ? 'that nothing may be done' : <Untrusted text={down.option} line />}</strong>, so{' '}
+          <strong>{down.option === null ? 'against all options' : <Untrusted text={down.option} line />}</strong>, so{' '}
           <Untrusted text={run.failedStep} line /> was not carried out. <Link href={`/consensus/${down.ballotId}`}>Open the ballot</Link>
         </p>
       ) : (
         run.failedDetail && (
           <p className={css.why}>
-            <span className="muted">The agent of {run.failedStep === null ? 'a step' : <Untrusted text={run.failedStep} />} said: </span>
+            <span className="muted">
+              The agent of {run.failedStep === null ? 'a step' : <Untrusted text={run.failedStep} />} reported:{' '}
+            </span>
             <Untrusted text={run.failedDetail} />
           </p>
         )
       )}
       {detail.cancel && <Cancelled cancel={detail.cancel} />}
-      {detail.undo && <Cancelled cancel={detail.undo} what="Undoing" />}
+      {detail.undo && <Cancelled cancel={detail.undo} what="Compensation" />}
       {run.stuck && (
         <p className={css.stuck}>
           <Icon name="warn" />
@@ -91,64 +152,77 @@ const Head = ({ detail }: { detail: RunDetail }) => {
           </span>
         </p>
       )}
-      <Facts
-        items={[
-          !!detail.parent && [
-            detail.parent.call === null ? 'Submitted by' : 'Called by',
-            <>
-              <Link href={`/runs/${detail.parent.runId}`}>
-                <Untrusted text={detail.parent.name} line />
-              </Link>{' '}
-              (<Untrusted text={detail.parent.stepId} line />)
-            </>,
-          ],
-          run.failedStep !== null && [
-            'Failed at',
-            <strong>
-              <Untrusted text={run.failedStep} line />
-            </strong>,
-          ],
-          run.waitsFor !== null &&
-            run.endedAt === null && [
-              'Waits for',
-              <>
-                <span title={revealedText(run.waitsFor).slice(0, 400)}>
-                  <Linked text={run.waitsFor} words={waitsFor(run) ?? ''} line />
-                </span>
-                {run.waitEndsAt && (
-                  <span className="muted">
-                    {' '}
-                    · <Left at={run.waitEndsAt} />
-                  </span>
-                )}
-              </>,
+      {detail.parent && (
+        <p className={css.parent}>
+          <span className="muted">{detail.parent.call === null ? 'Submitted by' : 'Parent run'}: </span>
+          <Link href={`/runs/${detail.parent.runId}`}>
+            <Untrusted text={detail.parent.name} line />
+          </Link>{' '}
+          (<Untrusted text={detail.parent.stepId} line />)
+        </p>
+      )}
+      <RemainingEffects />
+      <Button
+        small
+        look="quiet"
+        icon={expanded ? 'up' : 'down'}
+        className={css.factsToggle}
+        aria-expanded={expanded}
+        onClick={() => setExpanded(!expanded)}
+      >
+        Details
+      </Button>
+      <div className={css.facts} data-expanded={expanded || undefined}>
+        <Facts
+          items={[
+            run.failedStep !== null && [
+              'Failed at',
+              <strong>
+                <Untrusted text={run.failedStep} line />
+              </strong>,
             ],
-          ['Started', <When at={run.startedAt} />],
-          ['Took', <Took from={run.startedAt} to={run.endedAt} />],
-          run.deadlineAt !== null && run.endedAt === null && ['Deadline', <Left at={run.deadlineAt} />],
-          ['Steps', `${run.stepsDone} of ${run.steps}`],
-          ['Retries', count(run.retries)],
-          ['Cost', cost(detail.costMicroUsd, detail.inputTokens + detail.outputTokens)],
-          [
-            'Tokens',
-            <span title={`${count(detail.inputTokens)} in, ${count(detail.outputTokens)} out`}>
-              {compact(detail.inputTokens)} in · {compact(detail.outputTokens)} out
-            </span>,
-          ],
-          ['Requester', <Untrusted text={run.requester} line />],
-          run.businessScope !== null && ['Scope', <Untrusted text={run.businessScope} line />],
-          ['Tenant', <Untrusted text={run.tenant} line />],
-          detail.joinedRunId !== null && ['Joined', <Link href={`/runs/${detail.joinedRunId}`}>another run</Link>],
-          detail.traceId !== null && [
-            'Trace',
-            <span className="row" style={{ gap: 2 }}>
-              <code>{detail.traceId.slice(0, 8)}…</code>
-              <CopyButton text={detail.traceId} what="trace id" />
-            </span>,
-          ],
-          detail.compensated.length > 0 && ['Undone', <Untrusted text={detail.compensated.join(', ')} line />],
-        ]}
-      />
+            run.waitsFor !== null &&
+              run.endedAt === null && [
+                'Waiting for',
+                <>
+                  <span title={revealedText(run.waitsFor).slice(0, 400)}>
+                    <Linked text={run.waitsFor} words={waitsFor(run) ?? ''} line />
+                  </span>
+                  {run.waitEndsAt && (
+                    <span className="muted">
+                      {' '}
+                      · <Left at={run.waitEndsAt} />
+                    </span>
+                  )}
+                </>,
+              ],
+            ['Started', <When at={run.startedAt} />],
+            ['Duration', <Took from={run.startedAt} to={run.endedAt} />],
+            run.deadlineAt !== null && run.endedAt === null && ['Deadline', <Left at={run.deadlineAt} />],
+            ['Steps', `${run.stepsDone} of ${run.steps}`],
+            ['Retries', count(run.retries)],
+            ['Cost', cost(detail.costMicroUsd, detail.inputTokens + detail.outputTokens)],
+            [
+              'Tokens',
+              <span title={`${count(detail.inputTokens)} in, ${count(detail.outputTokens)} out`}>
+                {compact(detail.inputTokens)} in · {compact(detail.outputTokens)} out
+              </span>,
+            ],
+            ['Requester', <Untrusted text={run.requester} line />],
+
+            ['Tenant', <Untrusted text={run.tenant} line />],
+            detail.joinedRunId !== null && ['Joined', <Link href={`/runs/${detail.joinedRunId}`}>another run</Link>],
+            detail.traceId !== null && [
+              'Trace',
+              <span className="row" style={{ gap: 2 }}>
+                <code>{detail.traceId.slice(0, 8)}…</code>
+                <CopyButton text={detail.traceId} what="trace id" />
+              </span>,
+            ],
+            detail.compensated.length > 0 && ['Compensated', <Untrusted text={detail.compensated.join(', ')} line />],
+          ]}
+        />
+      </div>
       <Questions detail={detail} />
     </>
   )
@@ -156,7 +230,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
 
 export const RunPage = ({ params }: { params: Record<string, string | undefined> }) => {
   const id = params.id ?? ''
-  const tab = tabs.find(([key]) => key === params.tab) ?? tabs[0]
+  const view = tabs.flatMap(tab => tab.views).find(({ key }) => key === params.tab) ?? timeline
   const [search, set] = useParams()
   const atText = search.get('at')
   const at = atText !== null && /^\d+$/.test(atText) ? Number(atText) : null
@@ -164,15 +238,20 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
   const query = useApi<RunDetail>(topic, asOf(`/runs/${id}`, at), { keep: true })
   const detail = query.data?.run.runId === id ? query.data : undefined
   const name = detail ? revealedText(detail.run.name) : 'Run'
-  const Tab = tab?.[2] ?? TimelineTab
+
   return (
     <Page
-      title={detail ? `${name} · ${tab?.[1]}` : 'Run'}
+      title={detail ? `${name} · ${view.name}` : 'Run'}
       heading={detail ? <Untrusted text={detail.run.name} /> : 'Run'}
       crumbs={[{ href: '/runs', text: 'Runs' }]}
       note={
         detail && (
           <>
+            {detail.run.businessScope !== null && (
+              <strong className={css.scope}>
+                <Untrusted text={detail.run.businessScope} line />
+              </strong>
+            )}
             <Chip mark={runMark(detail.run)} />
             {at !== null && <Tag tone="warn">as of event {at}</Tag>}
             <Id id={id} what="run id" full />
@@ -186,20 +265,20 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
               className={buttonClass()}
               href={apiUrl(`/runs/${id}/export`)}
               download={`run-${id}.json`}
-              title="Everything that is known of the run, as JSON"
+              title="Download all data of the run as JSON"
               data-testid="export"
             >
               <Icon name="download" />
               Export
             </a>
-            <StopButton choices={runChoices(id)} why={detail.run.endedAt === null ? null : 'It has ended.'} />
+            <StopButton choices={runChoices(id)} why={detail.run.endedAt === null ? null : 'The run has ended.'} />
             {detail.actions
               .filter(offer => ofRun.has(offer.kind) || offer.kind === 'dead-letter.retry')
               .map(offer => (
                 <ActionButton
                   key={offer.kind}
                   offer={offer}
-                  label={offer.kind === 'dead-letter.retry' ? 'Retry its dead letters…' : undefined}
+                  label={offer.kind === 'dead-letter.retry' ? 'Retry dead letters…' : undefined}
                   intent={
                     ofRun.has(offer.kind)
                       ? {
@@ -229,27 +308,11 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
           >
             <div className="stack" data-page-copy={id}>
               <Head detail={data} />
-              <div className={css.bar}>
-                <nav className={control.tabs} aria-label="Views of the run">
-                  {tabs.map(([key, title]) => (
-                    <Link
-                      key={key}
-                      href={`/runs/${id}${key === 'timeline' ? '' : `/${key}`}${at === null ? '' : `?at=${at}`}`}
-                      aria-current={key === tab?.[0] ? 'page' : undefined}
-                      data-testid={`tab-${key}`}
-                    >
-                      {title}
-                      {key === 'votes' && data.ballots.length > 0 && <span className={control.badge}>{data.ballots.length}</span>}
-                      {key === 'payloads' && <Icon name="lock" size={11} />}
-                    </Link>
-                  ))}
-                </nav>
-                <Slider last={data.lastSeq} />
-              </div>
-              <div data-testid={`view-${tab?.[0]}`}>
-                <Boundary at={tab?.[0] ?? ''}>
+              <Tabs view={view} />
+              <div data-testid={`view-${view.key}`}>
+                <Boundary at={view.key}>
                   <Suspense fallback={<Loading />}>
-                    <Tab />
+                    <view.Content />
                   </Suspense>
                 </Boundary>
               </div>

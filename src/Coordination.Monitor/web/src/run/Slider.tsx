@@ -28,7 +28,7 @@ export const Slider = ({ last }: { last: number }) => {
         small
         look="quiet"
         icon="stepBack"
-        aria-label="One event back"
+        aria-label="Previous event"
         why={now <= 1 ? 'This is the first event.' : null}
         onClick={() => go(now - 1)}
       />
@@ -36,7 +36,7 @@ export const Slider = ({ last }: { last: number }) => {
         small
         look="quiet"
         icon={playing ? 'pause' : 'play'}
-        aria-label={playing ? 'Stop' : 'Play the history'}
+        aria-label={playing ? 'Stop playback' : 'Play the history'}
         onClick={() => {
           if (!playing && now >= last) setAt(1)
           setPlaying(!playing)
@@ -46,7 +46,7 @@ export const Slider = ({ last }: { last: number }) => {
         small
         look="quiet"
         icon="stepOn"
-        aria-label="One event on"
+        aria-label="Next event"
         why={now >= last ? 'This is the last event.' : null}
         onClick={() => go(now + 1)}
       />
@@ -64,7 +64,7 @@ export const Slider = ({ last }: { last: number }) => {
       </span>
       <Button
         small
-        why={at === null ? 'This is now.' : null}
+        why={at === null ? 'The page already shows the present.' : null}
         onClick={() => {
           setPlaying(false)
           setAt(null)

@@ -77,7 +77,7 @@ const Events = ({ current, pick }: { current: number; pick: (seq: number) => voi
       {query.isPending ? (
         <Loading />
       ) : rows.length === 0 ? (
-        <Empty icon="search" title={q ? 'No event fits' : 'No event yet'} />
+        <Empty icon="search" title={q ? 'No event matches' : 'No events yet'} />
       ) : (
         <div
           ref={scroller}
@@ -128,7 +128,7 @@ const Events = ({ current, pick }: { current: number; pick: (seq: number) => voi
           </div>
         </div>
       )}
-      <span className="muted">{query.data?.pages[0]?.total ?? 0} events · j and k, or the arrows, go through them</span>
+      <span className="muted">{query.data?.pages[0]?.total ?? 0} events · use j and k or the arrow keys to move</span>
     </div>
   )
 }
@@ -196,7 +196,7 @@ const Change = ({ change }: { change: StateChange }) => {
       <div>
         <h3 style={{ marginBottom: 6 }}>What changed</h3>
         {change.changes.length === 0 ? (
-          <p className="muted">Nothing in the state; the event was only recorded.</p>
+          <p className="muted">This event did not change the state.</p>
         ) : (
           <Table
             label="Changed fields"
@@ -235,7 +235,7 @@ const Change = ({ change }: { change: StateChange }) => {
         )}
       </div>
       <div>
-        <h3 style={{ marginBottom: 6 }}>State after it</h3>
+        <h3 style={{ marginBottom: 6 }}>State after the event</h3>
         <Table
           label="State of the steps after the event"
           rows={change.after.steps}
@@ -277,12 +277,12 @@ const Change = ({ change }: { change: StateChange }) => {
               cell: row => (
                 <>
                   {cell(before.get(row.stepId)?.attempt, row.attempt)}
-                  {row.undoAttempts > 0 && <div className="muted">{plural(row.undoAttempts, 'try', 'tries')} to undo</div>}
+                  {row.undoAttempts > 0 && <div className="muted">{plural(row.undoAttempts, 'attempt')} to compensate</div>}
                 </>
               ),
             },
             { key: 'reason', head: 'Reason', cell: row => cell(before.get(row.stepId)?.reason, row.reason) },
-            { key: 'waits', head: 'Waits for', cell: row => cell(before.get(row.stepId)?.waitingOn, row.waitingOn, Linked) },
+            { key: 'waits', head: 'Waiting for', cell: row => cell(before.get(row.stepId)?.waitingOn, row.waitingOn, Linked) },
           ]}
         />
       </div>
@@ -309,7 +309,7 @@ export const StateTab = () => {
                 <Facts
                   items={[
                     ['Message', <Id id={event.messageId} what="message id" />],
-                    event.causationId !== null && ['Because of', <Id id={event.causationId} what="message id" />],
+                    event.causationId !== null && ['Caused by', <Id id={event.causationId} what="message id" />],
                     ...Object.entries(event.detail).map(
                       ([name, value]) =>
                         [

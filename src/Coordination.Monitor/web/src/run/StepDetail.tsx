@@ -18,8 +18,8 @@ export const StepDetail = ({ step }: { step: StepView }) => (
       </h2>
       <Chip mark={stepMark(step.status)} />
       {step.pivot && (
-        <Tag tone="warn" title="From here there is no way back">
-          no way back
+        <Tag tone="warn" title="After this step completes, the run can no longer be compensated">
+          pivot
         </Tag>
       )}
       {step.optional && <Tag>optional</Tag>}
@@ -30,17 +30,17 @@ export const StepDetail = ({ step }: { step: StepView }) => (
         ['Agent', <AgentLink type={step.agentType} />],
         step.attempt > 0 && ['Attempt', step.attempt],
         step.startedAt !== null && ['Started', <When at={step.startedAt} />],
-        step.startedAt !== null && ['Took', <Worked ms={step.tookMs} since={step.since} />],
-        step.workedMs != null && ['Worked', `${duration(step.workedMs)}, waited ${duration(step.waitedMs ?? 0)}`],
+        step.startedAt !== null && ['Duration', <Worked ms={step.tookMs} since={step.since} />],
+        step.workedMs != null && ['Run time', `${duration(step.workedMs)}, queue time ${duration(step.waitedMs ?? 0)}`],
         step.undoAttempts > 0 && [
-          'Undo took',
+          'Compensation time',
           <>
             <Worked ms={step.undoTookMs} since={step.undoSince} />
-            {step.undoAttempts > 1 && `, at try ${step.undoAttempts}`}
+            {step.undoAttempts > 1 && `, at attempt ${step.undoAttempts}`}
           </>,
         ],
         step.waitingOn !== null && [
-          'Waits for',
+          'Waiting for',
           <>
             <Linked text={step.waitingOn} line />
             {step.waitEndsAt && (
@@ -51,8 +51,8 @@ export const StepDetail = ({ step }: { step: StepView }) => (
             )}
           </>,
         ],
-        step.dependsOn.length > 0 && ['After', <Untrusted text={step.dependsOn.join(', ')} />],
-        step.undoneBy !== null && ['Undone by', <AgentLink type={step.undoneBy} />],
+        step.dependsOn.length > 0 && ['Depends on', <Untrusted text={step.dependsOn.join(', ')} />],
+        step.undoneBy !== null && ['Compensated by', <AgentLink type={step.undoneBy} />],
         step.electorate !== null && ['Voters', <Untrusted text={step.electorate.join(', ')} />],
         step.policy !== null && ['Policy', <Untrusted text={step.policy} line />],
         step.ballotId !== null && ['Ballot', <Link href={`/consensus/${step.ballotId}`}>open</Link>],

@@ -4,8 +4,9 @@ import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { CallContents, StepCalls, StepContents, TimelineBar, TimelineLane } from '../api/types'
 import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
-import { bytes, compact, duration, money, pretty, withCents } from '../ui/format'
+import { bytes, compact, duration, money } from '../ui/format'
 import { Icon, type IconName } from '../ui/Icon'
+import { Json } from '../ui/Json'
 import { words } from '../ui/marks'
 import { Facts } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
@@ -17,58 +18,46 @@ import { asOf, useRun } from './context'
 import { turnsOf } from './conversation'
 import { Took } from './Moment'
 import css from './step.module.css'
+import { Turns } from './Turns'
 import { barWords, outcomeWords } from './words'
 
 const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string]> = {
   model: ['agents', 'Model'],
   read: ['search', 'Read'],
   effect: ['bolt', 'Effect'],
-  value: ['copy', 'Value kept'],
-  word: ['person', 'A person said'],
+  value: ['copy', 'Recorded value'],
+  word: ['person', 'Manual resolution'],
 }
 const payloadTitles: Record<string, string> = {
   input: 'Input',
-  'undo-input': 'Input of the undo',
-  answer: 'A person’s answer',
-  output: 'Answer',
+  'undo-input': 'Compensation input',
+  answer: 'Human answer',
+  output: 'Output',
 }
 
 const Body = ({ title, value, max = 1_200 }: { title: string; value: unknown; max?: number }) => (
   <div className={css.body}>
     <h3>{title}</h3>
-    <pre tabIndex={0} role="group" aria-label={title}>
-      <Untrusted text={withCents(pretty(value))} mono max={max} />
-    </pre>
+    <Json value={value} label={title} max={max} />
   </div>
 )
 
 /** What a call was given and returned; of a model, who said what. */
 const Exchange = ({ contents, kind }: { contents: CallContents; kind: StepCall['kind'] }) => {
   const parts = [
-    ['Given', contents.asked],
-    ['Returned', contents.answered],
+    ['Input', contents.asked],
+    ['Output', contents.answered],
   ] as const
   return (
     <>
       {contents.bytes > 0 && parts.every(([, value]) => value === null || value === undefined) && (
-        <span className="muted">{bytes(contents.bytes)}: too much to show here</span>
+        <span className="muted">{bytes(contents.bytes)}: too large to show here</span>
       )}
       {parts.map(([title, value]) => {
         const turns = kind === 'model' ? turnsOf(value) : null
         // Without its prompt a model's call was given no more than the model's name.
-        return value === null || value === undefined || (kind === 'model' && title === 'Given' && !turns) ? null : turns ? (
-          <dl key={title} className={css.turns}>
-            {turns.map((turn, index) => (
-              <div key={index} data-answer={turn.role === 'assistant' || undefined}>
-                <dt>
-                  <Untrusted text={turn.role} line />
-                </dt>
-                <dd>
-                  <Untrusted text={turn.text} max={800} none="nothing" />
-                </dd>
-              </div>
-            ))}
-          </dl>
+        return value === null || value === undefined || (kind === 'model' && title === 'Input' && !turns) ? null : turns ? (
+          <Turns key={title} turns={turns} max={800} />
         ) : (
           <Body key={title} title={title} value={value} max={600} />
         )
@@ -93,11 +82,11 @@ const Call = ({ call, other, contents }: { call: StepCall; other: boolean; conte
         <span className="grow" />
         <span className={css.figures}>
           {call.tokens && (
-            <span title="Tokens in and out">
+            <span title="Input and output tokens">
               {compact(call.tokens[0])} in · {compact(call.tokens[1])} out
             </span>
           )}
-          {call.tokens && <span title="Price">{call.costMicroUsd === null ? 'no price' : money(call.costMicroUsd)}</span>}
+          {call.tokens && <span title="Cost">{call.costMicroUsd === null ? 'cost unknown' : money(call.costMicroUsd)}</span>}
           {call.durationMs !== null && <span>{call.durationMs === 0 ? '< 1 ms' : duration(call.durationMs)}</span>}
         </span>
       </div>
@@ -128,17 +117,17 @@ const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineL
             'Worker',
             <>
               <Untrusted text={name} line />
-              {worker && worker.crashes > 0 && <span className="muted"> after {worker.crashes} that vanished</span>}
+              {worker && worker.crashes > 0 && <span className="muted"> after {worker.crashes} that crashed</span>}
             </>,
           ],
           spent !== null && ['Tokens', `${compact(spent.input)} in · ${compact(spent.output)} out`],
-          spent !== null && ['Price', spent.costMicroUsd === null ? 'not known' : money(spent.costMicroUsd)],
+          spent !== null && ['Cost', spent.costMicroUsd === null ? 'unknown' : money(spent.costMicroUsd)],
         ]}
       />
       <div className={css.part}>
         <h3>Calls</h3>
         {calls.length === 0 ? (
-          <p className="muted">{lane.status === 'dispatched' ? 'None yet.' : 'It called no tool and no model.'}</p>
+          <p className="muted">{lane.status === 'dispatched' ? 'No calls yet.' : 'The step made no tool calls or model calls.'}</p>
         ) : (
           <ol className={css.calls} data-testid="step-calls">
             {calls.map(call => (
@@ -151,7 +140,7 @@ const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineL
             ))}
           </ol>
         )}
-        {data.more && <p className="muted">There are more; the tab Effects has all of them.</p>}
+        {data.more && <p className="muted">The journal on the Effects tab lists the remaining calls.</p>}
       </div>
     </div>
   )
@@ -163,14 +152,14 @@ const Locked = ({ shown, show }: { shown: boolean; show: (shown: boolean) => voi
   return !hasRole(me, 'payload-reader') ? (
     <p className="muted row">
       <Icon name="lock" />
-      What it was given and answered needs the role payload reader.
+      Reading inputs and outputs requires the payload-reader role.
     </p>
   ) : (
     <div className="row">
       <Button small icon="lock" aria-pressed={shown} onClick={() => show(!shown)} data-testid="show-contents">
-        {shown ? 'Hide what was said' : 'Show what was said'}
+        {shown ? 'Hide inputs and outputs' : 'Show inputs and outputs'}
       </Button>
-      <span className="muted">The audit tells who read it.</span>
+      <span className="muted">The audit log records each read.</span>
     </div>
   )
 }
@@ -219,7 +208,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
     >
       <header>
         <h2 className="grow">
-          {lane.undo && 'Undo of '}
+          {lane.undo && 'Compensation of '}
           <Untrusted text={lane.stepId} line />
         </h2>
         {of > 1 && (
@@ -232,7 +221,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
               look="quiet"
               icon="left"
               aria-label="Earlier in this step"
-              why={index > 0 ? null : 'There is none.'}
+              why={index > 0 ? null : 'There is no further entry.'}
               onClick={() => step(-1)}
             />
             <Button
@@ -240,7 +229,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
               look="quiet"
               icon="chevron"
               aria-label="Later in this step"
-              why={index < of - 1 ? null : 'There is none.'}
+              why={index < of - 1 ? null : 'There is no further entry.'}
               onClick={() => step(1)}
             />
           </>
@@ -253,9 +242,9 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
       {bar.detail && <Untrusted text={bar.detail} />}
       <Facts
         items={[
-          queued !== undefined && ['Waited for a worker', <Took from={queued.from} to={queued.to} />],
-          [bar.kind === 'work' || bar.kind === 'undo' ? 'Worked' : 'Took', <Took from={bar.from} to={bar.to} />],
-          bar.attempt !== null && [bar.kind === 'undo' ? 'Try to undo' : 'Attempt', bar.attempt],
+          queued !== undefined && ['Queue time', <Took from={queued.from} to={queued.to} />],
+          [bar.kind === 'work' || bar.kind === 'undo' ? 'Run time' : 'Duration', <Took from={bar.from} to={bar.to} />],
+          bar.attempt !== null && [bar.kind === 'undo' ? 'Compensation attempt' : 'Attempt', bar.attempt],
           ['From', <When at={bar.from} clock ms />],
           bar.to !== null && ['To', <When at={bar.to} clock ms />],
           [
@@ -269,7 +258,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
         ]}
       />
       <Locked shown={shown} show={show} />
-      {reads && contents.error && <p className="muted">What was said could not be read: {contents.error.message}</p>}
+      {reads && contents.error && <p className="muted">The inputs and outputs could not be loaded: {contents.error.message}</p>}
       {bodies(lane.undo ? ['undo-input'] : ['input', 'answer'])}
       <View query={calls} what="its calls" rows={3}>
         {data => <Calls data={data} lane={lane} bar={bar} contents={reads ? contents.data : undefined} />}

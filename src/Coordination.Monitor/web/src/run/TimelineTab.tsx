@@ -28,7 +28,7 @@ const filters: readonly (readonly [LaneFilter, string])[] = [
   ['all', 'All'],
   ['active', 'Active'],
   ['failed', 'Failed'],
-  ['waits', 'Waits'],
+  ['waits', 'Waiting'],
 ]
 interface TextRow {
   lane: TimelineLane
@@ -36,7 +36,7 @@ interface TextRow {
 }
 
 const barName = (step: string, bar: TimelineBar): string =>
-  `${revealedText(step)}: ${barWords[bar.kind]}${bar.attempt && bar.attempt > 1 ? `, ${bar.kind === 'undo' ? 'try' : 'attempt'} ${bar.attempt}` : ''}, ${outcomeWords[bar.outcome]}${bar.to ? `, ${duration(Date.parse(bar.to) - Date.parse(bar.from))}` : ''}`
+  `${revealedText(step)}: ${barWords[bar.kind]}${bar.attempt && bar.attempt > 1 ? `, attempt ${bar.attempt}` : ''}, ${outcomeWords[bar.outcome]}${bar.to ? `, ${duration(Date.parse(bar.to) - Date.parse(bar.from))}` : ''}`
 
 /** Behind a folded wait marks lie closer than their names can tell apart: then only the first of them has one. */
 const tickName = (tick: Placed['ticks'][number], before?: Placed['ticks'][number]): string => {
@@ -55,7 +55,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
           </span>
         ))}
       </div>
-      <span>Took</span>
+      <span>Duration</span>
     </div>
     {placed.lanes.map(({ lane, bars, tries, ms }) => {
       const mark = stepMark(lane.status)
@@ -64,7 +64,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
           <div
             className={css.laneName}
             data-critical={lane.critical || undefined}
-            title={lane.critical ? 'On the longest chain of steps' : undefined}
+            title={lane.critical ? 'On the critical path' : undefined}
           >
             <Glyph mark={mark} />
             <button
@@ -74,7 +74,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
               disabled={bars.length === 0}
               onClick={() => pick(bars.at(-1)?.bar.seq ?? null)}
             >
-              {lane.undo && 'undo '}
+              {lane.undo && 'compensate '}
               <Untrusted text={lane.stepId} line />
             </button>
             {lane.agentType !== lane.stepId && (
@@ -99,11 +99,11 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
               <span
                 key={fold.from}
                 className={css.fold}
-                title={`${duration(fold.to - fold.from)} folded`}
+                title={`${duration(fold.to - fold.from)} collapsed`}
                 style={{ left: `${fold.at * 100}%`, width: `${fold.width * 100}%` }}
               />
             ))}
-            {bars.length === 0 && <span className={css.none}>{lane.status === 'pending' ? 'not yet' : 'will not run'}</span>}
+            {bars.length === 0 && <span className={css.none}>{lane.status === 'pending' ? 'pending' : 'will not run'}</span>}
             {bars.map(({ bar, left, width }) => (
               <span
                 key={`${bar.seq} ${bar.kind} ${bar.from}`}
@@ -124,7 +124,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
             ))}
           </div>
           <div className={css.laneEnd}>
-            {tries > 1 && <span title={lane.undo ? `undone at try ${tries}` : `${tries} attempts`}>↻ {tries}</span>}
+            {tries > 1 && <span title={lane.undo ? `compensated at attempt ${tries}` : `${tries} attempts`}>↻ {tries}</span>}
             <span>{bars.length > 0 ? duration(ms) : mark.word}</span>
           </div>
           {!lane.undo && <Called step={lane.stepId} />}
@@ -138,15 +138,15 @@ const Legend = () => (
   <div className={css.legend} aria-hidden="true">
     {(
       [
-        ['queue', 'done', 'sent, not begun'],
+        ['queue', 'done', 'queued'],
         ['work', 'done', 'work'],
-        ['work', 'open', 'under way'],
-        ['work', 'retried', 'failed, tried again'],
+        ['work', 'open', 'in progress'],
+        ['work', 'retried', 'failed, retried'],
         ['work', 'failed', 'failed'],
-        ['retry-wait', 'done', 'waits to retry'],
-        ['question', 'done', 'waits for a person'],
+        ['retry-wait', 'done', 'retry backoff'],
+        ['question', 'done', 'awaiting input'],
         ['ballot', 'done', 'voting'],
-        ['undo', 'done', 'undo'],
+        ['undo', 'done', 'compensation'],
       ] as const
     ).map(([kind, outcome, text]) => (
       <span key={text}>
@@ -155,7 +155,7 @@ const Legend = () => (
       </span>
     ))}
     <span>
-      <b style={{ boxShadow: 'inset 0 -2px 0 var(--accent)', fontWeight: 550 }}>step</b>on the longest chain
+      <b style={{ boxShadow: 'inset 0 -2px 0 var(--accent)', fontWeight: 550 }}>step</b>on the critical path
     </span>
   </div>
 )
@@ -242,7 +242,7 @@ export const TimelineTab = () => {
                   checked={fold}
                   onChange={input => set({ fold: input.target.checked ? null : 'off' })}
                 />
-                Fold long waits
+                Collapse long waits
               </label>
               <span className="grow" />
               <TwinToggle diagram="timeline" />
@@ -250,8 +250,8 @@ export const TimelineTab = () => {
             <div className={side.beside}>
               <div>
                 {lanes.length === 0 ? (
-                  <Empty icon="search" title="No step fits">
-                    <p>Choose “All”, or clear what is searched for.</p>
+                  <Empty icon="search" title="No step matches">
+                    <p>Choose “All”, or clear the search.</p>
                   </Empty>
                 ) : textTwin ? (
                   <Table
@@ -266,7 +266,7 @@ export const TimelineTab = () => {
                         head: 'Step',
                         cell: ({ lane, bar }) => (
                           <>
-                            {lane.undo && 'undo '}
+                            {lane.undo && 'compensate '}
                             <Untrusted text={lane.stepId} line />
                             {!lane.undo && bar === (lane.bars[0] ?? null) && <Called step={lane.stepId} />}
                           </>
@@ -275,14 +275,19 @@ export const TimelineTab = () => {
                       { key: 'agent', head: 'Agent', cell: ({ lane }) => <AgentLink type={lane.agentType} /> },
                       {
                         key: 'kind',
-                        head: 'What',
+                        head: 'Phase',
                         cell: ({ bar, lane }) => (bar ? barWords[bar.kind] : stepMark(lane.status).word),
                         nowrap: true,
                       },
                       { key: 'attempt', head: 'Attempt', align: 'end', cell: ({ bar }) => bar?.attempt ?? '–' },
                       { key: 'outcome', head: 'Outcome', cell: ({ bar }) => (bar ? words(outcomeWords[bar.outcome]) : '–'), nowrap: true },
                       { key: 'from', head: 'From', cell: ({ bar }) => (bar ? <When at={bar.from} clock ms /> : '–') },
-                      { key: 'took', head: 'Took', align: 'end', cell: ({ bar }) => (bar ? <Took from={bar.from} to={bar.to} /> : '–') },
+                      {
+                        key: 'took',
+                        head: 'Duration',
+                        align: 'end',
+                        cell: ({ bar }) => (bar ? <Took from={bar.from} to={bar.to} /> : '–'),
+                      },
                       { key: 'detail', head: 'Detail', wide: true, cell: ({ bar }) => <Untrusted text={bar?.detail} max={200} /> },
                     ]}
                   />

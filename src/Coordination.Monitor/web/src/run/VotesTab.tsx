@@ -24,7 +24,7 @@ const Ballot = ({ ballot }: { ballot: BallotSummary }) => {
       actions={
         <>
           <Chip mark={ballotMark(ballot)} />
-          <Link href={`/consensus/${ballot.ballotId}`}>{at === null ? 'Open the ballot' : 'Open the ballot as it is now'}</Link>
+          <Link href={`/consensus/${ballot.ballotId}`}>{at === null ? 'Open the ballot' : 'Open the ballot’s current state'}</Link>
         </>
       }
     >
@@ -56,8 +56,8 @@ export const VotesTab = () => {
     detail: { ballots },
   } = useRun()
   return ballots.length === 0 ? (
-    <Empty icon="vote" title="No vote was asked for">
-      <p>A ballot appears when a step of the plan has an electorate, or an agent asks for a decision.</p>
+    <Empty icon="vote" title="This run has no ballots">
+      <p>A ballot opens when a step of the plan names voters, or when an agent requests a decision.</p>
     </Empty>
   ) : (
     <div className="stack" style={{ gap: 24 }}>

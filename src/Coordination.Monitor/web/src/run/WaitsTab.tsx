@@ -17,25 +17,25 @@ export const WaitsTab = () => {
   const { id, topic } = useRun()
   const query = useApi<RunWaits>(topic, `/runs/${id}/waits`, { keep: true })
   return (
-    <View query={query} what="what it waits for">
+    <View query={query} what="the waits">
       {data => (
         <div className="stack" style={{ gap: 24 }}>
-          <ShowsNow why="What was waited for then is in the timeline." />
+          <ShowsNow why="The timeline shows earlier waits." />
           {data.rows.length + data.timers.length + data.deadLetters.length + data.claims.length === 0 && (
-            <Empty icon="clock" title="It waits for nothing" />
+            <Empty icon="clock" title="The run is not waiting for anything" />
           )}
           {data.rows.length > 0 && (
-            <Section title="Steps that wait" id="step-waits">
+            <Section title="Waiting steps" id="step-waits">
               <Table
-                label="Steps that wait"
+                label="Waiting steps"
                 rows={data.rows}
                 id={row => row.stepId}
                 columns={[
-                  { key: 'kind', head: 'Waits', cell: row => <Chip mark={waitMark(row.kind)} /> },
+                  { key: 'kind', head: 'State', cell: row => <Chip mark={waitMark(row.kind)} /> },
                   { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
                   {
                     key: 'what',
-                    head: 'For what',
+                    head: 'Waiting for',
                     wide: true,
                     cell: row => (
                       <>
@@ -55,9 +55,9 @@ export const WaitsTab = () => {
             </Section>
           )}
           {data.claims.length > 0 && (
-            <Section title="Work in hand" id="claims" note="who holds which step, and until when">
+            <Section title="Leases" id="claims" note="the worker that holds each step">
               <Table
-                label="Claims"
+                label="Leases"
                 rows={data.claims}
                 id={row => `${row.stepId} ${row.epoch}`}
                 tone={row => (row.expired ? 'bad' : undefined)}
@@ -73,7 +73,7 @@ export const WaitsTab = () => {
                     ),
                   },
                   { key: 'agent', head: 'Agent', cell: row => <AgentLink type={row.agentType} /> },
-                  { key: 'owner', head: 'Held by', cell: row => <Untrusted text={row.owner} mono none="nobody" /> },
+                  { key: 'owner', head: 'Held by', cell: row => <Untrusted text={row.owner} mono none="no worker" /> },
                   { key: 'epoch', head: 'Epoch', align: 'end', cell: row => row.epoch },
                   { key: 'crashes', head: 'Crashes', align: 'end', cell: row => row.crashes || '–' },
                   { key: 'since', head: 'Since', align: 'end', cell: row => <Ago at={row.claimedAt} /> },
@@ -101,7 +101,7 @@ export const WaitsTab = () => {
                 id={row => row.id}
                 tone={() => 'bad'}
                 columns={[
-                  { key: 'id', head: 'Letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
+                  { key: 'id', head: 'Dead letter', cell: row => <Link href={`/dead-letters/m/${row.id}`}>{row.id}</Link> },
                   { key: 'state', head: 'State', cell: row => <Chip mark={letterMark(row.state)} /> },
                   {
                     key: 'type',
@@ -114,7 +114,7 @@ export const WaitsTab = () => {
                   },
                   {
                     key: 'detail',
-                    head: 'Why',
+                    head: 'Reason',
                     wide: true,
                     cell: row => (
                       <>
@@ -122,7 +122,7 @@ export const WaitsTab = () => {
                       </>
                     ),
                   },
-                  { key: 'at', head: 'Parked', align: 'end', cell: row => <Ago at={row.parkedAt} suffix=" ago" />, nowrap: true },
+                  { key: 'at', head: 'Dead-lettered', align: 'end', cell: row => <Ago at={row.parkedAt} suffix=" ago" />, nowrap: true },
                 ]}
               />
             </Section>

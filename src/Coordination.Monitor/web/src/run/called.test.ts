@@ -35,6 +35,6 @@ it('shows the runs of one step, by the names it gave them', () =>
 it('says of a run that was undone how far', () =>
   expect(words(shown([{ ...child('read', 'a.cs'), status: 'completed', undone: 'partly undone' }]))).toBe('Completeda.cs partly undone'))
 it('says how many more there are than are shown', () =>
-  expect(words(shown([child('read', 'a.cs')], 43))).toBe('Faileda.csand 42 more called runs'))
+  expect(words(shown([child('read', 'a.cs')], 43))).toBe('Faileda.csand 42 more child runs'))
 it('shows nothing where no run was called', () => expect(shown([])).toBe(''))
 it('takes no name for markup', () => expect(shown([child('read', null, '<img src=x>')])).not.toContain('<img'))

@@ -89,8 +89,8 @@ describe('a conversation with a model', () => {
     ).toEqual([
       { role: 'system', text: 'Be brief.' },
       { role: 'user', text: 'How much?' },
-      { role: 'assistant', text: 'calls price({"order":7})' },
-      { role: 'tool', text: 'got 90' },
+      { role: 'assistant', text: 'Tool call: price({"order":7})' },
+      { role: 'tool', text: 'Tool result: 90' },
     ]))
   it('is left as it is where it is none, whatever it may be', () =>
     expect([null, 'text', [], {}, { messages: 'none' }, { messages: [] }].map(turnsOf)).toEqual([null, null, null, null, null, null]))

@@ -8,13 +8,13 @@ const shown = (by: string, reason: string | null) =>
 const words = (markup: string) => markup.replaceAll(/<[^>]*>/g, '')
 
 it('says by whom and why a run was cancelled', () =>
-  expect(words(shown('ann', 'duplicate order'))).toBe('Cancellation asked for by annReason: duplicate order'))
+  expect(words(shown('ann', 'duplicate order'))).toBe('Cancellation requested by annReason: duplicate order'))
 it('invents no reason where none was given', () =>
-  expect([words(shown('ann', null)), words(shown('ann', ''))]).toEqual(['Cancellation asked for by ann', 'Cancellation asked for by ann']))
+  expect([words(shown('ann', null)), words(shown('ann', ''))]).toEqual(['Cancellation requested by ann', 'Cancellation requested by ann']))
 it('shows a name that reads like a reason as a name', () =>
   expect(shown('ann: approved', null)).toMatch(/<strong>.*ann: approved.*<\/strong>/))
 it('takes neither the name nor the reason for markup', () => {
   const markup = shown('<img src=x onerror=alert(1)>', '<b>bold</b>\u202egnp')
   expect(markup).not.toMatch(/<(?:img|b)[\s>]/)
-  expect(words(markup)).toBe('Cancellation asked for by &lt;img src=x onerror=alert(1)&gt;Reason: &lt;b&gt;bold&lt;/b&gt;U+202Egnp')
+  expect(words(markup)).toBe('Cancellation requested by &lt;img src=x onerror=alert(1)&gt;Reason: &lt;b&gt;bold&lt;/b&gt;U+202Egnp')
 })

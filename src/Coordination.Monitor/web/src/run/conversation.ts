@@ -13,8 +13,8 @@ const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? val
 const partText = (part: unknown): string => {
   const { text, name, arguments: given, result } = record(part) ?? {}
   if (typeof text === 'string') return text
-  if (typeof name === 'string') return `calls ${name}(${given === undefined || given === null ? '' : JSON.stringify(given)})`
-  if (result !== undefined) return `got ${pretty(result)}`
+  if (typeof name === 'string') return `Tool call: ${name}(${given === undefined || given === null ? '' : JSON.stringify(given)})`
+  if (result !== undefined) return `Tool result: ${pretty(result)}`
   return pretty(part)
 }
 
@@ -32,4 +32,17 @@ export const turnsOf = (value: unknown): readonly Turn[] | null => {
     return { role: typeof role === 'string' ? role : 'unknown', text: list(contents).map(partText).join('\n') }
   })
   return typeof whole.instructions === 'string' ? [{ role: 'system', text: whole.instructions }, ...turns] : turns
+}
+/**
+ * The turns that each call adds to a conversation. A request repeats the earlier requests and answers, so the part of it that the
+ * transcript already has is left out.
+ */
+export const transcriptOf = (calls: readonly { asked: unknown; answered: unknown }[]): readonly (readonly Turn[])[] => {
+  let known: readonly Turn[] = []
+  return calls.map(call => {
+    const [asked, answered] = [turnsOf(call.asked) ?? [], turnsOf(call.answered) ?? []]
+    const first = asked.findIndex((turn, index) => turn.role !== known[index]?.role || turn.text !== known[index].text)
+    known = [...asked, ...answered]
+    return [...(first < 0 ? [] : asked.slice(first)), ...answered]
+  })
 }

@@ -1,5 +1,5 @@
 import type { GraphEdge } from './graphModel'
-import type { LayoutAnswer, Point } from './layout.worker'
+import type { LayoutAnswer, Point } from './layout'
 
 export const nodeWidth = 196
 export const nodeHeight = 46

@@ -81,7 +81,7 @@ export const nodeText = ({ steps, group }: GraphNode): string => {
     agent,
     step.since === null && step.endedAt !== null && step.startedAt !== null ? duration(step.tookMs) : '',
     step.attempt > 1 ? `attempt ${step.attempt}` : '',
-    step.undoAttempts > 0 && step.undoSince === null ? `undo ${duration(step.undoTookMs)}` : '',
+    step.undoAttempts > 0 && step.undoSince === null ? `compensation ${duration(step.undoTookMs)}` : '',
     step.percent === null ? '' : `${step.percent} %`,
   ]
     .filter(Boolean)

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'react'
 import { nodeHeight, nodeWidth, type Laid } from './graphLines'
 import type { GraphModel } from './graphModel'
-import type { LayoutAnswer, LayoutRequest } from './layout.worker'
+import type { LayoutAnswer, LayoutRequest } from './layout'
 
 // The shape of a run does not change while its steps do, so its layout is made once.
 const kept = new Map<string, Laid>()

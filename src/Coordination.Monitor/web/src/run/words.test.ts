@@ -43,15 +43,15 @@ describe('effects in words', () => {
   const rows = (...states: string[]) => states.map(status => ({ status, compensating: false }))
   it('says what is done again while the run goes on', () => {
     expect(effectsSummary(rows('succeeded', 'failed'), false)).toBe(
-      '1 of 2 effects took place. If a step is tried again, what took place is not done a second time: the result that was kept is used. 1 did not take place, and is done only if its step is tried again.',
+      '1 of 2 effects succeeded. A retried step reuses the recorded results instead of repeating these effects. 1 did not happen, and is executed only if its step is retried.',
     )
     expect(effectsSummary(rows('indoubt'), false)).toBe(
-      '0 of 1 effect took place. 1 is in doubt: a person has to say whether it took place.',
+      '0 of 1 effect succeeded. 1 is in doubt: a person must confirm whether it happened.',
     )
   })
   it('promises nothing once it is over', () =>
     expect(effectsSummary([...rows('succeeded', 'failed'), { status: 'succeeded', compensating: true }], true)).toBe(
-      '2 of 3 effects took place, 1 of them to undo another. 1 did not take place.',
+      '2 of 3 effects succeeded, 1 of them as compensation. 1 did not happen.',
     ))
 })
 describe('a ballot a person decided', () => {
@@ -59,10 +59,10 @@ describe('a ballot a person decided', () => {
   it('says so, however the voting ended', () => {
     expect([ballotMark(ballot).word, ballotMark({ ...ballot, option: null }).word, ballotMark({ ...ballot, people: 2 }).word]).toEqual([
       'Decided by a person',
-      'Turned down by a person',
+      'Rejected by a person',
       'Decided by people',
     ])
-    expect(ballotMark({ ...ballot, status: 'people', option: null, decidedBy: null }).word).toBe('Waits for person')
+    expect(ballotMark({ ...ballot, status: 'people', option: null, decidedBy: null }).word).toBe('Awaiting input')
     expect([decidedBy(ballot), decisionTitle({ by: 'people', option: 'review' }, false)]).toEqual(['a person', 'Decided by a person: '])
   })
   it('says what an answer leads to, and what the votes led to', () => {
@@ -89,16 +89,19 @@ describe('words for a person', () => {
     expect(withCents('percents=12 amount=5 cents: 1.5')).toBe('percents=12 amount=5 cents: 1.5')
   })
   it('names fields and states as the rest of the page does', () => {
-    expect([fieldName('steps.a.b.waitingOn'), fieldName('status').field]).toEqual([{ step: 'a.b', field: 'Waits for' }, 'State of the run'])
+    expect([fieldName('steps.a.b.waitingOn'), fieldName('status').field]).toEqual([
+      { step: 'a.b', field: 'Waiting for' },
+      'State of the run',
+    ])
     expect([fieldName('constructor').field, fieldName('steps.a.toString').field]).toEqual(['Constructor', 'To string'])
     expect([fieldValue('steps.a.status', 'compensated'), fieldValue('status', 'failed'), fieldValue('reason', 'x')]).toEqual([
-      'Undone',
+      'Compensated',
       'Failed',
       'x',
     ])
   })
   it('has words for an event that is called like a member of every object', () =>
-    expect(['constructor', '__proto__', 'stale'].map(eventWords)).toEqual(['Constructor', '  proto  ', 'Came too late']))
+    expect(['constructor', '__proto__', 'stale'].map(eventWords)).toEqual(['Constructor', '  proto  ', 'Stale message ignored']))
   it('compares in the form a run’s page has', () =>
     expect([
       comparedField('costMicroUsd'),
@@ -107,7 +110,7 @@ describe('words for a person', () => {
       comparedValue('status', 'compensated', true),
       comparedValue('status', 'failed', false),
       comparedField('failedStep'),
-    ]).toEqual(['Cost', '$1.50', '2.5 s', 'Undone', 'Failed', 'Failed step']))
+    ]).toEqual(['Cost', '$1.50', '2.5 s', 'Compensated', 'Failed', 'Failed step']))
   it('names what is waited for without ids', () =>
     expect([waitsFor({ waitKind: 'ballot', waitsFor: 'ballot 01-2' }), waitsFor({ waitKind: 'worker', waitsFor: 'agent a' })]).toEqual([
       'the ballot',
@@ -116,7 +119,7 @@ describe('words for a person', () => {
   it('does not say a name twice under a node, and takes its time from the same sum as the timeline', () => {
     expect(nodeText({ id: 'pay', steps: [step()], group: false })).toBe('1.5 s')
     expect(nodeText({ id: 'pay', steps: [step({ agentType: 'bank', attempt: 2, undoAttempts: 1, undoTookMs: 500 })], group: false })).toBe(
-      'bank · 1.5 s · attempt 2 · undo 500 ms',
+      'bank · 1.5 s · attempt 2 · compensation 500 ms',
     )
   })
 })

@@ -23,13 +23,13 @@ export const effectsSummary = (rows: readonly Pick<EffectView, 'status' | 'compe
   const undo = rows.filter(row => row.compensating && plain(row.status) === 'succeeded').length
   const one = (count: number, singular: string, many: string) => (count === 1 ? singular : many)
   return [
-    `${took} of ${plural(rows.length, 'effect')} took place${undo > 0 ? `, ${undo} of them to undo another` : ''}.`,
-    took > 0 && !over && 'If a step is tried again, what took place is not done a second time: the result that was kept is used.',
-    doubt > 0 && `${doubt} ${one(doubt, 'is', 'are')} in doubt: a person has to say whether ${one(doubt, 'it', 'they')} took place.`,
-    open > 0 && `${open} ${one(open, 'is', 'are')} under way.`,
+    `${took} of ${plural(rows.length, 'effect')} succeeded${undo > 0 ? `, ${undo} of them as compensation` : ''}.`,
+    took > 0 && !over && 'A retried step reuses the recorded results instead of repeating these effects.',
+    doubt > 0 && `${doubt} ${one(doubt, 'is', 'are')} in doubt: a person must confirm whether ${one(doubt, 'it', 'they')} happened.`,
+    open > 0 && `${open} ${one(open, 'is', 'are')} in progress.`,
     not > 0 &&
-      `${not} did not take place${over ? '.' : `, and ${one(not, 'is', 'are')} done only if ${one(not, 'its step is', 'their steps are')} tried again.`}`,
-    givenUp > 0 && `${givenUp} ${one(givenUp, 'was', 'were')} given up: nobody found out whether ${one(givenUp, 'it', 'they')} took place.`,
+      `${not} did not happen${over ? '.' : `, and ${one(not, 'is', 'are')} executed only if ${one(not, 'its step is', 'their steps are')} retried.`}`,
+    givenUp > 0 && `${givenUp} ${one(givenUp, 'was', 'were')} abandoned with an unknown outcome.`,
   ]
     .filter(Boolean)
     .join(' ')
@@ -43,8 +43,8 @@ const fields: Record<string, string> = {
   status: 'State',
   reason: 'Reason',
   attempt: 'Attempt',
-  undoAttempts: 'Tries to undo',
-  waitingOn: 'Waits for',
+  undoAttempts: 'Compensation attempts',
+  waitingOn: 'Waiting for',
 }
 /** `steps.pay.waitingOn` → what and which step, for a person. */
 export const fieldName = (path: string): { step: string | null; field: string } => {
@@ -65,51 +65,51 @@ export const fieldValue = (path: string, value: string | null): string | null =>
 
 /** What the lines of the journal are, without the names of the protocol. */
 export const journalWords: Record<string, string> = {
-  intent: 'About to call',
+  intent: 'Call started',
   outcome: 'Call ended',
-  decision: 'Value kept',
-  signal: 'A person said',
-  'model-call': 'Model asked',
+  decision: 'Value recorded',
+  signal: 'Manual resolution',
+  'model-call': 'Model call',
 }
 /** What a class of effects promises. */
 export const classWords: Record<string, string> = {
-  keyed: 'The target knows the key and does it once, however often it is called',
-  idempotent: 'Doing it twice is the same as doing it once',
-  irreversible: 'Done twice it is there twice, and nothing undoes it',
-  probed: 'The target can be asked whether it was done',
+  keyed: 'The target deduplicates calls by their idempotency key',
+  idempotent: 'Repeating the call has no further effect',
+  irreversible: 'Repeating the call duplicates the effect, and it cannot be reversed',
+  probed: 'The target can be queried for the outcome of a call',
 }
 const names: Record<string, string> = {
-  'step-dispatched': 'Given to a worker',
-  'step-completed': 'Step done',
+  'step-dispatched': 'Step dispatched',
+  'step-completed': 'Step completed',
   'step-failed': 'Step failed',
-  'step-retry': 'Step failed, will be tried again',
-  'step-skipped': 'Step left out',
+  'step-retry': 'Step failed, retry scheduled',
+  'step-skipped': 'Step skipped',
   'step-stopped': 'Step stopped',
-  'step-compensating': 'Undo started',
-  'step-compensated': 'Undone',
-  'compensation-retry': 'Undo failed, will be tried again',
-  'compensation-failed': 'Undo failed',
-  'undo-requested': 'Asked to undo the rest',
-  'undo-refused': 'Nothing to undo',
-  'undo-ended': 'Undoing ended',
-  'called-undoing': 'Undo of a called run started',
-  'called-undone': 'Called run undone',
-  'called-not-undone': 'Called run not undone',
-  'called-past-pivot': 'A called run has passed its pivot',
+  'step-compensating': 'Compensation started',
+  'step-compensated': 'Step compensated',
+  'compensation-retry': 'Compensation failed, retry scheduled',
+  'compensation-failed': 'Compensation failed',
+  'undo-requested': 'Compensation requested',
+  'undo-refused': 'Nothing to compensate',
+  'undo-ended': 'Compensation ended',
+  'called-undoing': 'Compensation of a child run started',
+  'called-undone': 'Child run compensated',
+  'called-not-undone': 'Child run not compensated',
+  'called-past-pivot': 'A child run has passed its pivot',
   'answer-refused': 'Answer refused, the question stays open',
-  'doubt-settled': 'Doubt settled by a person',
-  stale: 'Came too late',
+  'doubt-settled': 'Effect resolved manually',
+  stale: 'Stale message ignored',
 }
 export const eventWords = (event: string): string => (Object.hasOwn(names, event) ? (names[event] ?? event) : words(event))
 export const isUndo = (event: string): boolean => /compensat/.test(event)
 
 const compared: Record<string, readonly [name: string, show?: (value: string) => string]> = {
   costMicroUsd: ['Cost', value => money(Number(value))],
-  durationMs: ['Took', value => duration(Number(value))],
+  durationMs: ['Duration', value => duration(Number(value))],
   agentType: ['Agent'],
-  dependsOn: ['After'],
-  pivot: ['No way back after it'],
-  undoneBy: ['Undone by'],
+  dependsOn: ['Depends on'],
+  pivot: ['Pivot'],
+  undoneBy: ['Compensated by'],
 }
 /** A field of a comparison by the name and in the form it has on a run's page. */
 export const comparedField = (field: string): string => compared[field]?.[0] ?? words(field)
@@ -122,17 +122,17 @@ export const comparedValue = (field: string, value: string | null, ofStep: boole
 
 /** What a bar of the time line is. */
 export const barWords: Record<TimelineBar['kind'], string> = {
-  queue: 'Sent, not begun',
-  work: 'Work',
-  'retry-wait': 'Waits to retry',
-  question: 'Waits for a person',
+  queue: 'Queued',
+  work: 'Execution',
+  'retry-wait': 'Retry backoff',
+  question: 'Awaiting input',
   ballot: 'Voting',
-  undo: 'Undo',
+  undo: 'Compensation',
 }
 export const outcomeWords: Record<TimelineBar['outcome'], string> = {
-  open: 'under way',
+  open: 'in progress',
   done: 'done',
   failed: 'failed',
-  retried: 'failed, tried again',
+  retried: 'failed, retried',
   stopped: 'stopped',
 }

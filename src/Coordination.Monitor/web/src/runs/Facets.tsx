@@ -3,7 +3,7 @@ import { count } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import control from '../ui/control.module.css'
 import { Menu } from '../ui/Menu'
-import { runMarks, unknownMark } from '../ui/marks'
+import { activeMark, runMarks, unknownMark } from '../ui/marks'
 import { Untrusted } from '../ui/Untrusted'
 import { addClause, fieldFor, hasValue, parseQuery, stuckClause, toggleValue, withoutClause, type Wanted } from './queryText'
 import css from './runs.module.css'
@@ -40,7 +40,7 @@ export const Facets = ({
         <button
           type="button"
           className={css.facet}
-          title={ofAll ? 'Runs of the whole system' : 'Only these'}
+          title={ofAll ? 'The count covers all runs' : 'Show only runs with this status'}
           aria-pressed={!!stuckHeld}
           onClick={() => commit(stuckHeld ? withoutClause(q, stuckHeld) : addClause(q, stuck))}
         >
@@ -59,13 +59,13 @@ export const Facets = ({
       {order
         .filter(key => facets && ((facets.status[key] ?? 0) > 0 || hasValue(q, status, key)))
         .map(key => {
-          const mark = runMarks[key] ?? unknownMark(key)
+          const mark = key === 'running' ? activeMark : (runMarks[key] ?? unknownMark(key))
           return (
             <button
               key={key}
               type="button"
               className={css.facet}
-              title={ofAll ? 'Runs of the whole system' : 'Only these'}
+              title={ofAll ? 'The count covers all runs' : 'Show only runs with this status'}
               aria-pressed={hasValue(q, status, key)}
               onClick={() => commit(toggleValue(q, status, key))}
               data-testid={`facet-${key}`}

@@ -26,7 +26,7 @@ const Problem = ({ problem, text, fix }: { problem: QueryProblem; text: string; 
       </Button>
     )}
     <Button small onClick={() => fix(withoutClause(text, problem))}>
-      Drop it
+      Remove it
     </Button>
   </div>
 )
@@ -91,7 +91,7 @@ export const QueryBar = ({ q, commit, problems }: { q: string; commit: (q: strin
             ref={input}
             type="search"
             role="combobox"
-            aria-label="Query of runs"
+            aria-label="Search runs"
             aria-expanded={shown}
             aria-controls={listId}
             aria-autocomplete="list"
@@ -166,7 +166,7 @@ export const QueryBar = ({ q, commit, problems }: { q: string; commit: (q: strin
               }
             >
               <span className="truncate">{clause.text}</span>
-              <button type="button" aria-label={`Drop ${clause.text}`} onClick={() => put(withoutClause(text, clause), true)}>
+              <button type="button" aria-label={`Remove ${clause.text}`} onClick={() => put(withoutClause(text, clause), true)}>
                 <Icon name="cross" size={10} />
               </button>
             </span>
@@ -175,7 +175,7 @@ export const QueryBar = ({ q, commit, problems }: { q: string; commit: (q: strin
       )}
       {/* Only where the two differ. */}
       {zone === 'local' && local !== 'UTC' && namesDate(text) && (
-        <p className="muted">Dates in a query are in UTC unless they say otherwise; this page shows times in {local}.</p>
+        <p className="muted">Dates in a query are in UTC unless they name a time zone. This page shows times in {local}.</p>
       )}
       {bad.map(problem => (
         <Problem key={problem.start} problem={problem} text={q} fix={next => put(next, true)} />

@@ -72,7 +72,7 @@ const RunRow = memo(function RunRow({ store, id, index, top, height, columns, te
       aria-selected={selected}
       data-open={open || undefined}
       data-left={left || undefined}
-      title={left ? 'No longer matches; it stays until the list is read again' : undefined}
+      title={left ? 'This run no longer matches. It stays until you refresh the list' : undefined}
       tabIndex={active ? 0 : -1}
       className={css.row}
       data-copy={id}
@@ -276,7 +276,7 @@ export const RunGrid = ({ store, list, columns, total, sort, onSort, selected, o
                   <button
                     type="button"
                     className={css.sort}
-                    title={`${column.hint ? `${column.hint}. ` : ''}Press to sort${down ? ' the other way round' : ''}`}
+                    title={`${column.hint ? `${column.hint}. ` : ''}Click to sort${down ? ' in reverse' : ''}`}
                     onClick={() => onSort(down ? (column.sort ?? '') : `-${column.sort}`)}
                   >
                     {column.name}

@@ -23,7 +23,7 @@ export const RunPeek = ({ id, onClose }: { id: string; onClose: () => void }) =>
     // eslint-disable-next-line jsx-a11y/no-noninteractive-element-interactions
     <aside
       className={css.peek}
-      aria-label="Run beside the list"
+      aria-label="Run preview"
       data-testid="peek"
       onKeyDown={event => {
         if (event.key === 'Escape') onClose()
@@ -61,8 +61,8 @@ export const RunPeek = ({ id, onClose }: { id: string; onClose: () => void }) =>
             )}
             <Facts
               items={[
-                run.businessScope !== null && ['About', <Untrusted text={run.businessScope} line />],
-                ['Took', <Lasted from={run.startedAt} to={run.endedAt} />],
+                run.businessScope !== null && ['Business scope', <Untrusted text={run.businessScope} line />],
+                ['Duration', <Lasted from={run.startedAt} to={run.endedAt} />],
                 ['Started', <Ago at={run.startedAt} suffix=" ago" />],
                 run.deadlineAt !== null && run.endedAt === null && ['Deadline', <Until at={run.deadlineAt} />],
                 ['Cost', cost(run.costMicroUsd, run.tokens)],
@@ -84,7 +84,7 @@ export const RunPeek = ({ id, onClose }: { id: string; onClose: () => void }) =>
                     )}
                   </span>
                   <span className="muted">
-                    {[step.attempt > 1 && `try ${step.attempt}`, step.tookMs > 0 && duration(step.tookMs)].filter(Boolean).join(' · ')}
+                    {[step.attempt > 1 && `attempt ${step.attempt}`, step.tookMs > 0 && duration(step.tookMs)].filter(Boolean).join(' · ')}
                   </span>
                 </li>
               ))}

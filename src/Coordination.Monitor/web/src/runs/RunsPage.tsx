@@ -32,9 +32,9 @@ const narrowBelow = 600
 /** For a narrow window, where no names of columns are. */
 const orders = [
   ['-started', 'Newest first'],
-  ['-updated', 'Last changed first'],
+  ['-updated', 'Recently updated first'],
   ['-duration', 'Longest first'],
-  ['-cost', 'Dearest first'],
+  ['-cost', 'Highest cost first'],
 ] as const
 
 export const RunsPage = () => {
@@ -93,7 +93,7 @@ export const RunsPage = () => {
   const clauses = parseQuery(q)
   const known = total.data ? `${count(total.data.total)}${total.data.more ? '+' : ''}` : '…'
   const one = total.data?.total === 1 && !total.data.more
-  const summary = unread ? 'This query cannot be read' : `${known} ${one ? 'run' : 'runs'}${q ? (one ? ' matches' : ' match') : ''}`
+  const summary = unread ? 'This query is invalid' : `${known} ${one ? 'run' : 'runs'}${q ? (one ? ' matches' : ' match') : ''}`
   const exportHref = (format: string) => apiUrl(`/runs/export${queryString({ q, format })}`)
   return (
     <div className={css.page}>
@@ -115,11 +115,11 @@ export const RunsPage = () => {
               <Icon name="up" size={10} /> {count(list.arrived)} new{list.some ? ', some may match' : ''} · show
             </button>
           )}
-          <Button look="quiet" icon="retry" onClick={show} title="Read the list again">
+          <Button look="quiet" icon="retry" onClick={show} title="Reload the list">
             Refresh
           </Button>
           {unread ? (
-            <Button icon="download" why="Mend the query first: a file is of what it finds.">
+            <Button icon="download" why="Correct the query first. The export contains its results.">
               Export
             </Button>
           ) : (
@@ -133,17 +133,17 @@ export const RunsPage = () => {
             </Menu>
           )}
           {narrow ? (
-            <select className={css.order} aria-label="Order" value={sort} onChange={event => sortBy(event.target.value)}>
+            <select className={css.order} aria-label="Sort order" value={sort} onChange={event => sortBy(event.target.value)}>
               {orders.map(([key, name]) => (
                 <option key={key} value={key}>
                   {name}
                 </option>
               ))}
-              {!orders.some(([key]) => key === sort) && <option value={sort}>By a column</option>}
+              {!orders.some(([key]) => key === sort) && <option value={sort}>Sorted by a column</option>}
             </select>
           ) : (
             <>
-              <Menu label={hidden > 0 ? `Columns (no room for ${hidden})` : 'Columns'} icon="columns">
+              <Menu label={hidden > 0 ? `Columns (${hidden} hidden)` : 'Columns'} icon="columns">
                 <div className={css.columnList}>
                   {allColumns.map(column => (
                     <label key={column.key} title={column.hint}>
@@ -155,7 +155,7 @@ export const RunsPage = () => {
                       />
                       {column.name}
                       {columns.includes(column) && !shown.includes(column) && (
-                        <span className="muted">{full.includes(column) ? 'no room now' : 'empty now'}</span>
+                        <span className="muted">{full.includes(column) ? 'does not fit' : 'empty'}</span>
                       )}
                     </label>
                   ))}
@@ -189,11 +189,9 @@ export const RunsPage = () => {
           {unread && list.order.length > 0 && (
             <div className={css.kept} role="status" data-testid="kept">
               <Icon name="clock" />
-              <span>
-                These are not the runs of this query, but of the last one that could be read: {of ? <code>{of}</code> : 'all runs'}.
-              </span>
+              <span>The query is invalid. These are the results of the last valid query: {of ? <code>{of}</code> : 'all runs'}.</span>
               <Button small onClick={() => commit(of)}>
-                Go back to it
+                Restore that query
               </Button>
             </div>
           )}
@@ -219,11 +217,8 @@ export const RunsPage = () => {
             <ErrorPanel error={list.error} retry={() => void store.more()} what="the runs" />
           </div>
         ) : unread ? (
-          <Empty icon="warn" title="This query cannot be read">
-            <p>
-              No run is shown, for nobody knows which are meant. What is wrong stands below the query; the names of fields come up while you
-              type.
-            </p>
+          <Empty icon="warn" title="This query is invalid">
+            <p>No runs are shown. The error is described below the query, and field names are suggested as you type.</p>
             <Button onClick={() => commit('')}>Show all runs</Button>
           </Empty>
         ) : list.asOf === null ? (
@@ -231,8 +226,8 @@ export const RunsPage = () => {
             <Loading rows={14} label="Loading runs" />
           </div>
         ) : clauses.length > 0 ? (
-          <Empty icon="search" title="No run matches all of this">
-            <p>Drop one clause to widen it:</p>
+          <Empty icon="search" title="No run matches this query">
+            <p>Remove a clause to widen the search:</p>
             <div className={css.chips}>
               {clauses.map(clause => (
                 <Button key={clause.start} small icon="cross" onClick={() => commit(withoutClause(q, clause))}>
@@ -242,11 +237,8 @@ export const RunsPage = () => {
             </div>
           </Empty>
         ) : (
-          <Empty icon="list" title="No run yet">
-            <p>
-              A run appears here the moment one is started: from code with the client, from the command line, or by posting a plan to the
-              host.
-            </p>
+          <Empty icon="list" title="No runs yet">
+            <p>A run appears here as soon as you submit it from code, from the command line or through the host’s HTTP API.</p>
           </Empty>
         )}
         {selected.size > 0 && (

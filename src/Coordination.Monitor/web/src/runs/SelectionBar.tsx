@@ -36,7 +36,7 @@ export const SelectionBar = ({ store, q, unread, known, selected, onClear }: Pro
       <strong>{plural(selected.size, 'run')} selected</strong>
       <ActionButton
         small
-        label={open < picked.length && open > 0 ? `Cancel the ${open} under way…` : selected.size === 1 ? 'Cancel run…' : 'Cancel runs…'}
+        label={open < picked.length && open > 0 ? `Cancel the ${open} in progress…` : selected.size === 1 ? 'Cancel run…' : 'Cancel runs…'}
         why={why}
         intent={{
           kind: 'run.cancel',
@@ -48,15 +48,13 @@ export const SelectionBar = ({ store, q, unread, known, selected, onClear }: Pro
       <ActionButton
         small
         label={`Cancel all ${known} that match…`}
-        why={
-          unread ? 'Mend the query first.' : q === '' ? 'Narrow the list by a query first: everything at once is never meant.' : undefined
-        }
+        why={unread ? 'Correct the query first.' : q === '' ? 'Filter the list with a query first.' : undefined}
         intent={{ kind: 'run.cancel', select: { query: q } }}
       />
       <ActionButton
         small
         label="Run all that match again…"
-        why={unread ? 'Mend the query first.' : q === '' ? 'Narrow the list by a query first.' : undefined}
+        why={unread ? 'Correct the query first.' : q === '' ? 'Filter the list with a query first.' : undefined}
         intent={{ kind: 'run.again', select: { query: q } }}
       />
       <Button

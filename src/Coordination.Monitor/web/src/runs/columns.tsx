@@ -66,7 +66,7 @@ const Now = ({ run }: { run: RunSummary }) => {
   )
 }
 const Steps = ({ run }: { run: RunSummary }) => (
-  <span className={css.steps} title={`${run.stepsDone} of ${run.steps} steps done`}>
+  <span className={css.steps} title={`${run.stepsDone} of ${run.steps} steps completed`}>
     <span className={`${css.meter} bar`} aria-hidden="true">
       <span style={{ width: `${run.steps ? (run.stepsDone / run.steps) * 100 : 0}%` }} />
     </span>
@@ -85,8 +85,8 @@ export const columns: readonly RunColumn[] = [
   },
   {
     key: 'about',
-    name: 'About',
-    hint: 'What it is about, as its requester said: a ticket, an order',
+    name: 'Business scope',
+    hint: 'The business key that the requester gave, such as a ticket or an order',
     width: 'minmax(180px, 1.2fr)',
     usual: true,
     worth: 9,
@@ -105,7 +105,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'run',
     name: 'Run',
-    hint: 'The name of its plan and the end of its id',
+    hint: 'The plan’s name and the end of the run id',
     width: 'minmax(180px, 1fr)',
     usual: true,
     worth: 9,
@@ -123,18 +123,26 @@ export const columns: readonly RunColumn[] = [
   },
   {
     key: 'now',
-    name: 'Now',
-    hint: 'Why it failed, or what it does or waits for now',
+    name: 'Activity',
+    hint: 'The failure reason, the current step or the current wait',
     width: 'minmax(170px, 1.5fr)',
     usual: true,
     worth: 9,
     cell: run => <Now run={run} />,
   },
-  { key: 'steps', name: 'Steps', hint: 'Steps done, of all', width: '96px', usual: true, worth: 6, cell: run => <Steps run={run} /> },
+  {
+    key: 'steps',
+    name: 'Steps',
+    hint: 'Completed steps and total steps',
+    width: '96px',
+    usual: true,
+    worth: 6,
+    cell: run => <Steps run={run} />,
+  },
   {
     key: 'agents',
     name: 'Agents',
-    hint: 'Agent types among its steps',
+    hint: 'The agent types of the run’s steps',
     width: 'minmax(90px, .6fr)',
     usual: false,
     worth: 2,
@@ -147,7 +155,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'retries',
     name: 'Retries',
-    hint: 'Attempts that were repeated',
+    hint: 'The number of retried attempts',
     width: '66px',
     end: true,
     usual: true,
@@ -158,7 +166,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'tokens',
     name: 'Tokens',
-    hint: 'What its models read and wrote',
+    hint: 'Input and output tokens of model calls',
     width: '64px',
     end: true,
     usual: false,
@@ -168,7 +176,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'cost',
     name: 'Cost',
-    hint: 'What its models cost, in US dollars',
+    hint: 'The cost of model calls in US dollars',
     width: '70px',
     end: true,
     sort: 'cost',
@@ -180,7 +188,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'wait',
     name: 'Wait ends',
-    hint: 'When its wait ends by itself',
+    hint: 'When the current wait times out',
     width: '104px',
     end: true,
     usual: false,
@@ -190,7 +198,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'requester',
     name: 'Requester',
-    hint: 'Who asked for it',
+    hint: 'The submitter of the run',
     width: 'minmax(90px, .6fr)',
     usual: false,
     worth: 6,
@@ -199,7 +207,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'tenant',
     name: 'Tenant',
-    hint: 'Whose work it is',
+    hint: 'The tenant that owns the run',
     width: '100px',
     usual: false,
     worth: 5,
@@ -207,8 +215,8 @@ export const columns: readonly RunColumn[] = [
   },
   {
     key: 'duration',
-    name: 'Took',
-    hint: 'From its start to its end, or to now',
+    name: 'Duration',
+    hint: 'The time from the start to the end, or until now',
     width: '82px',
     end: true,
     sort: 'duration',
@@ -219,7 +227,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'deadline',
     name: 'Deadline',
-    hint: 'When it is ended by force',
+    hint: 'When the run expires',
     width: '110px',
     end: true,
     usual: false,
@@ -229,7 +237,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'started',
     name: 'Started',
-    hint: 'How long ago it was accepted',
+    hint: 'The time since the run was accepted',
     width: '84px',
     end: true,
     sort: 'started',
@@ -241,7 +249,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'updated',
     name: 'Updated',
-    hint: 'How long ago something happened in it',
+    hint: 'The time since the run’s last event',
     width: '84px',
     end: true,
     sort: 'updated',

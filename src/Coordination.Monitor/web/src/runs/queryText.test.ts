@@ -92,7 +92,7 @@ describe('whether a changed run still fits', () => {
   it('reads the words of the badge, in any case', () => {
     const waits = { ...run, status: 'running', waitKind: 'ballot' } as RunSummary
     expect(fits(waits, parseQuery('status:voting'))).toBe(true)
-    expect(fits(waits, parseQuery('status:"Waits for person"'))).toBe(false)
+    expect(fits(waits, parseQuery('status:"Awaiting input"'))).toBe(false)
     expect(fits({ ...waits, inDoubt: true }, parseQuery('status:"in doubt"'))).toBe(true)
     expect(fits(run, parseQuery('name:CODE-review'))).toBe(true)
   })

@@ -7,6 +7,6 @@ const open = { status: 'running', endedAt: null } as RunSummary
 
 it('cancels what has not ended, and says why nothing can be', () => {
   expect(cancelling([ended, open, open])).toEqual({ open: 2, why: undefined })
-  expect(cancelling([ended, ended])).toEqual({ open: 0, why: 'All of them have ended.' })
-  expect(cancelling([ended])).toEqual({ open: 0, why: 'It has ended: completed.' })
+  expect(cancelling([ended, ended])).toEqual({ open: 0, why: 'All selected runs have ended.' })
+  expect(cancelling([ended])).toEqual({ open: 0, why: 'The run has ended: completed.' })
 })

@@ -42,12 +42,12 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
   const prefs = usePrefs()
   const me = useMe()
   return (
-    <Page title="Settings" note="Kept in this browser">
+    <Page title="Settings" note="Stored in this browser">
       <div className="stack" style={{ gap: 20 }}>
         <Choice
           label="Theme"
           options={[
-            ['system', 'As the system'],
+            ['system', 'System'],
             ['light', 'Light'],
             ['dark', 'Dark'],
           ]}
@@ -55,7 +55,7 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
           pick={theme => setPrefs({ theme })}
         />
         <Choice
-          label="Density of lists"
+          label="List density"
           options={[
             ['compact', 'Compact'],
             ['normal', 'Normal'],
@@ -66,7 +66,7 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
         />
         <Choice
           label="Time zone"
-          hint={`Times are shown ${prefs.zone === 'utc' ? 'in UTC, as the logs have them' : `as in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`}.`}
+          hint={`Times are shown ${prefs.zone === 'utc' ? 'in UTC, as in the logs' : `in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`}.`}
           options={[
             ['local', 'Local'],
             ['utc', 'UTC'],
@@ -76,7 +76,7 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
         />
         <Choice
           label="Single-key shortcuts"
-          hint="g o, j, k, x, c, / and ?. Switch them off if you speak to your computer or press keys by accident."
+          hint="These are g o, j, k, x, c, / and ?. Turn them off if you use speech input or press keys by accident."
           options={[
             ['on', 'On'],
             ['off', 'Off'],
@@ -87,14 +87,14 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
         <Choice
           label="Diagrams"
           options={[
-            ['drawn', 'Drawn'],
+            ['drawn', 'Graphical'],
             ['text', 'As text'],
           ]}
           value={prefs.textTwin ? 'text' : 'drawn'}
           pick={as => setPrefs({ textTwin: as === 'text' })}
         />
-        <Section title="You" id="you">
-          <View query={me} what="who you are">
+        <Section title="Your session" id="you">
+          <View query={me} what="your session">
             {data => (
               <Facts
                 items={[
@@ -103,9 +103,9 @@ export const SettingsPage = (_: { params: Record<string, string | undefined> }) 
                   ['Environment', <Untrusted text={data.environment} line />],
                   ['Version', data.version],
                   ['Server time', <When at={data.now} />],
-                  ['Broker', data.hasBroker ? 'asked' : 'not asked'],
+                  ['Broker', data.hasBroker ? 'asked' : 'not queried'],
                   data.openDoor ? ['Teams', data.openDoor] : null,
-                  ['Many at once', `the number is typed beyond ${data.confirmAbove} targets`],
+                  ['Bulk operations', `require typed confirmation above ${data.confirmAbove} targets`],
                 ]}
               />
             )}

@@ -22,13 +22,13 @@ export const StopButton = ({ choices, why, row }: Props) => {
       <Button
         icon="pause"
         small={row !== undefined}
-        aria-label={row === undefined ? undefined : `Stop ${revealedText(row)}…`}
-        title="Let no effect and no model call of it begin"
+        aria-label={row === undefined ? undefined : `Pause ${revealedText(row)}…`}
+        title="Pause effects and model calls"
         why={why ?? roleWhy}
         onClick={() => setOpen(true)}
         data-testid="stop"
       >
-        {row === undefined && 'Stop…'}
+        {row === undefined && 'Pause…'}
       </Button>
       {open &&
         // A dialog takes nothing from the row that its button stands in.

@@ -20,7 +20,7 @@ export interface Stoppable {
 }
 
 const lengths: readonly (readonly [string, number])[] = [
-  ['Until somebody lets it go on', 0],
+  ['Until an operator resumes it', 0],
   ['10 minutes', 600],
   ['1 hour', 3_600],
   ['8 hours', 28_800],
@@ -29,12 +29,12 @@ const lengths: readonly (readonly [string, number])[] = [
 
 const UnderWay = ({ calls }: { calls: readonly CallUnderWay[] }) =>
   calls.length === 0 ? (
-    <p>No call is under way.</p>
+    <p>No call is in progress.</p>
   ) : (
     <>
-      <p>These calls had begun and may still reach their target:</p>
+      <p>These calls started before the pause and may still reach their target:</p>
       <Table
-        label="Calls under way"
+        label="Calls in progress"
         testId="calls"
         rows={calls}
         id={row => `${row.runId} ${row.key}`}
@@ -43,7 +43,7 @@ const UnderWay = ({ calls }: { calls: readonly CallUnderWay[] }) =>
           { key: 'tool', head: 'Call', cell: row => <Untrusted text={row.tool} line /> },
           { key: 'run', head: 'Run', cell: row => <Link href={`/runs/${row.runId}`}>{shortId(row.runId)}</Link> },
           { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
-          { key: 'since', head: 'Began', nowrap: true, cell: row => <Ago at={row.since} suffix=" ago" /> },
+          { key: 'since', head: 'Started', nowrap: true, cell: row => <Ago at={row.since} suffix=" ago" /> },
           { key: 'worker', head: 'Worker', cell: row => <Untrusted text={row.worker} max={80} /> },
           { key: 'key', head: 'Key', wide: true, cell: row => <Untrusted text={row.key} mono /> },
         ]}
@@ -66,13 +66,13 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
     return (
       <Dialog
         key="stopped"
-        title="Stopped"
+        title="Paused"
         onClose={onClose}
         wide={stopping.data.calls.length > 0}
         testId="stop-dialog"
         footer={<Button onClick={onClose}>Close</Button>}
       >
-        <p>No effect and no model call of it begins any more.</p>
+        <p>No new effect or model call starts in this scope.</p>
         {stopping.data.warning && (
           <p data-testid="stop-warning">
             <Untrusted text={stopping.data.warning} />
@@ -83,7 +83,7 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
     )
   return (
     <Dialog
-      title="Stop"
+      title="Pause"
       onClose={onClose}
       testId="stop-dialog"
       footer={
@@ -91,11 +91,11 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
           <Button onClick={onClose}>Back</Button>
           <Button
             look="danger"
-            why={stopping.isPending ? 'On its way.' : isUnnamed ? 'Say which one.' : null}
+            why={stopping.isPending ? 'The request is being sent.' : isUnnamed ? 'Enter a name first.' : null}
             onClick={() => stopping.mutate()}
             data-testid="stop-submit"
           >
-            Stop
+            Pause
           </Button>
         </>
       }
@@ -106,7 +106,7 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
         </strong>
       ) : (
         <fieldset className={control.choices}>
-          <legend className="visually-hidden">What to stop</legend>
+          <legend className="visually-hidden">What to pause</legend>
           {choices.map(choice => (
             <label key={choice.what} className={control.choice}>
               <input
@@ -128,7 +128,7 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
       )}
       {chosen.name === null && (
         <label className={control.field}>
-          <span>Its name</span>
+          <span>Name</span>
           <input
             className={control.input}
             value={named}
@@ -138,7 +138,7 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
           />
         </label>
       )}
-      <p>No effect and no model call of it begins until it goes on. Nothing fails, and its deadlines stand still.</p>
+      <p>No effect or model call starts in this scope until it is resumed. Nothing fails, and deadlines are extended by the pause.</p>
       <label className={control.field}>
         <span>Note (optional)</span>
         <textarea
@@ -146,12 +146,12 @@ export const StopDialog = ({ choices, onClose }: { choices: readonly [Stoppable,
           value={note}
           maxLength={500}
           onChange={event => setNote(event.target.value)}
-          placeholder="Why, for others to read"
+          placeholder="The reason, shown to other users"
           data-testid="stop-note"
         />
       </label>
       <label className={control.field}>
-        <span>For how long</span>
+        <span>Duration</span>
         <select className={control.input} value={seconds} onChange={event => setSeconds(Number(event.target.value))}>
           {lengths.map(([name, value]) => (
             <option key={value} value={value}>

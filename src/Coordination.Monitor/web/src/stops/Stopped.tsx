@@ -54,7 +54,7 @@ const Covered = ({ stop: { covers, runId } }: { stop: FleetStop }) => {
         </>
       )
     case 'tree':
-      return runId ? <Link href={`/runs/${encodeURIComponent(runId)}`}>A tree of runs</Link> : 'A tree of runs'
+      return runId ? <Link href={`/runs/${encodeURIComponent(runId)}`}>A run tree</Link> : 'A run tree'
     default:
       return 'All work'
   }
@@ -67,7 +67,7 @@ const Stop = ({ stop }: { stop: FleetStop }) => {
     setBusy(true)
     letGoOn(stop.id)
       .then(
-        () => toast('It goes on'),
+        () => toast('Resumed'),
         (error: Error) => toast(error.message),
       )
       .finally(() => setBusy(false))
@@ -79,7 +79,7 @@ const Stop = ({ stop }: { stop: FleetStop }) => {
         <strong>
           <Covered stop={stop} />
         </strong>{' '}
-        is stopped by <Untrusted text={stop.setBy} line /> since <When at={stop.setAt} />
+        is paused by <Untrusted text={stop.setBy} line /> since <When at={stop.setAt} />
         {stop.endsAt && (
           <>
             {' '}
@@ -93,8 +93,8 @@ const Stop = ({ stop }: { stop: FleetStop }) => {
         )}
       </span>
       {hasRole(me, 'operator') && (
-        <Button small why={busy ? 'On its way.' : null} onClick={end}>
-          Let it go on
+        <Button small why={busy ? 'The request is being sent.' : null} onClick={end}>
+          Resume
         </Button>
       )}
     </div>

@@ -15,7 +15,7 @@ const Actions = ({ row }: { row: TimerRow }) => {
       <ActionItem intent={{ kind: 'timer.move', targets: [{ timer: row.token }], about }} label="Move…" />
       <ActionItem intent={{ kind: 'timer.cancel', targets: [{ timer: row.token }], about }} label="Cancel…" />
       <button type="button" className={menuItem} onClick={() => void copyText(row.token, 'the timer token')}>
-        Copy its token, for the command line
+        Copy the timer token
       </button>
     </Menu>
   )
@@ -41,7 +41,7 @@ export const TimerTable = ({
       { key: 'due', head: 'Due', nowrap: true, cell: row => <Until at={row.dueAt} /> },
       {
         key: 'what',
-        head: 'What it does',
+        head: 'Purpose',
         wide: true,
         cell: row => (
           <span title={`${revealedText(row.messageType)} to ${revealedText(row.destination)}`}>
@@ -51,7 +51,7 @@ export const TimerTable = ({
                 {' '}
                 ·{' '}
                 <span className="muted">
-                  last try: <Untrusted text={row.lastError} max={160} />
+                  last error: <Untrusted text={row.lastError} max={160} />
                 </span>
               </>
             )}
@@ -74,7 +74,7 @@ export const TimerTable = ({
             },
           ]
         : []),
-      { key: 'attempts', head: 'Tries', align: 'end', cell: row => row.attempts || '–' },
+      { key: 'attempts', head: 'Attempts', align: 'end', cell: row => row.attempts || '–' },
       {
         key: 'act',
         head: <span className="visually-hidden">Actions</span>,

@@ -15,11 +15,11 @@ export const TimersPage = (_: { params: Record<string, string | undefined> }) =>
   return (
     <Page
       title="Timers"
-      note="Messages that wait for their time, of each kind the next one first"
+      note="Scheduled messages, grouped by kind and sorted by due time"
       actions={
         run && (
           <Button icon="cross" onClick={() => setRun(null)}>
-            Show those of all runs
+            Show the timers of all runs
           </Button>
         )
       }

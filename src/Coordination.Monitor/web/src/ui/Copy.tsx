@@ -10,7 +10,7 @@ export const copyText = async (text: string, what: string): Promise<void> => {
     await navigator.clipboard.writeText(text)
     toast(`Copied ${what}`)
   } catch {
-    toast(`The browser did not let ${what} be copied`)
+    toast(`The browser refused to copy ${what}`)
   }
 }
 export const CopyButton = ({ text, what }: { text: string; what: string }) => (

@@ -1,5 +1,7 @@
 /** Inline, 16 px grid, drawn for this page: an icon package would be 50 MB on disk for thirty signs. */
 const paths = {
+  inbox: 'M2.2 9 4 3.2h8L13.8 9v3.8H2.2zM2.2 9h3.3l.8 1.6h3.4l.8-1.6h3.3',
+  coin: 'M10.8 5.2C10.4 4.2 9.4 3.8 8 3.8c-1.6 0-2.7.8-2.7 2 0 2.8 5.6 1.4 5.6 4.3 0 1.3-1.2 2.1-2.9 2.1-1.5 0-2.6-.6-3-1.6M8 2v12',
   play: 'M5 3.2v9.6l7.5-4.8z',
   check: 'm3 8.5 3.2 3.3L13 4.6',
   retry: 'M12.6 8a4.6 4.6 0 1 1-1.5-3.4M11.4 1.6v3.2H8.2',

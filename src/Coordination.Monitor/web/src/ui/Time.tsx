@@ -17,7 +17,7 @@ export const Until = ({ at }: { at: string }) => {
   const { zone } = usePrefs()
   const text = useNowText(now => {
     const left = Date.parse(at) - now
-    return left > 0 ? `in ${duration(Math.ceil(left / 1_000) * 1_000)}` : `${age(-left)} past due`
+    return left > 0 ? `in ${duration(Math.ceil(left / 1_000) * 1_000)}` : `${age(-left)} overdue`
   })
   return (
     <time dateTime={at} title={exactTime(at, zone)}>

@@ -28,7 +28,7 @@ export const Untrusted = ({ text, line = false, mono = false, inLink = false, ma
           part.kind === 'text' ? (
             part.text
           ) : (
-            <span key={index} className={css.code} title="A character that is not seen">
+            <span key={index} className={css.code} title="An invisible character">
               {part.text}
             </span>
           ),

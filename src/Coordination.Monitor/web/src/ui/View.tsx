@@ -4,6 +4,7 @@ import { ApiError } from '../api/client'
 import { Button } from './Button'
 import { CopyButton } from './Copy'
 import { Icon, type IconName } from './Icon'
+import { revealedText } from './revealed'
 import { useNow } from './ticker'
 import { When } from './Time'
 import { Untrusted } from './Untrusted'
@@ -34,14 +35,6 @@ export const Empty = ({ title, children, icon = 'check' }: { title: string; chil
   </div>
 )
 
-const roleNames: Record<string, string> = {
-  viewer: 'viewer',
-  operator: 'operator',
-  approver: 'approver',
-  admin: 'administrator',
-  'payload-reader': 'payload reader',
-}
-
 export const ErrorPanel = ({ error, retry, what }: { error: Error; retry?: () => void; what?: string }) => {
   const problem = error instanceof ApiError ? error.problem : null
   if (problem?.status === 403)
@@ -49,12 +42,11 @@ export const ErrorPanel = ({ error, retry, what }: { error: Error; retry?: () =>
       <div className={css.problem} data-tone="warn" role="alert" data-testid="forbidden">
         <Icon name="lock" size={18} />
         <div className="stack">
-          <h2>You may not see {what ?? 'this'}</h2>
+          <h2>You are not allowed to view {what ?? 'this'}</h2>
           <p>
             {problem.missingRole ? (
               <>
-                It needs the role <strong>{roleNames[problem.missingRole] ?? problem.missingRole}</strong>. Ask whoever administers this
-                monitor.
+                This requires the <strong>{revealedText(problem.missingRole)}</strong> role. Ask the monitor’s administrator for access.
               </>
             ) : (
               problem.detail
@@ -68,8 +60,12 @@ export const ErrorPanel = ({ error, retry, what }: { error: Error; retry?: () =>
       <div className={css.problem} data-tone="idle" role="alert" data-testid="gone">
         <Icon name="search" size={18} />
         <div className="stack">
-          <h2>{problem.status === 410 ? 'It is gone' : 'There is no such thing'}</h2>
-          <p>{problem.detail ?? 'It may have been removed after its retention, or the link is incomplete.'}</p>
+          <h2>
+            <Untrusted text={problem.title} none="Not found" />
+          </h2>
+          <p>
+            <Untrusted text={problem.detail ?? 'Its retention period may have ended, or the link is incomplete.'} />
+          </p>
         </div>
       </div>
     )
@@ -77,7 +73,7 @@ export const ErrorPanel = ({ error, retry, what }: { error: Error; retry?: () =>
     <div className={css.problem} data-tone="bad" role="alert" data-testid="error">
       <Icon name="warn" size={18} />
       <div className="stack">
-        <h2>{what ? `Could not read ${what}` : (problem?.title ?? 'Something went wrong on this page')}</h2>
+        <h2>{what ? `Could not load ${what}` : (problem?.title ?? 'Something went wrong on this page')}</h2>
         <p>
           <Untrusted text={what && problem ? `${problem.title}${problem.detail ? `: ${problem.detail}` : ''}` : error.message} />
         </p>
@@ -120,9 +116,9 @@ export const Stale = ({ error, since, retry }: { error: Error; since: number; re
       <span className="grow">
         Shown as of {since > 0 ? <When at={new Date(since).toISOString()} clock /> : 'before'}. {error.message}
       </span>
-      <span className="muted">again in {Math.max(0, left)} s</span>
+      <span className="muted">retrying in {Math.max(0, left)} s</span>
       <Button small onClick={retryAll}>
-        Try now
+        Retry now
       </Button>
     </div>
   )
@@ -163,7 +159,7 @@ export const More = ({
     <div className={css.more}>
       <span className="muted">Showing the first {shown.toLocaleString('en-US')}</span>
       <Button small onClick={query.fetchNextPage}>
-        {query.isFetchingNextPage ? 'Reading…' : 'Show more'}
+        {query.isFetchingNextPage ? 'Loading…' : 'Show more'}
       </Button>
     </div>
   ) : null

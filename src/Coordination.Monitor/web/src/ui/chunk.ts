@@ -3,7 +3,7 @@ import { createElement, use, type ComponentType } from 'react'
 /** A part of the program could not be fetched: the connection was lost, or the build it belongs to was replaced. */
 export class ChunkError extends Error {
   constructor(cause: unknown) {
-    super('This part of the page could not be fetched. It is tried again by itself as soon as the connection is back.', { cause })
+    super('This part of the page could not be fetched. The page retries automatically when the connection is back.', { cause })
   }
 }
 

@@ -12,13 +12,13 @@ it('never takes an effect that was not done for one that was', () => {
     effectMark('indoubt').tone,
     effectMark('succeeded').tone,
     effectMark('new-one').word,
-  ]).toEqual(['Not done', 'idle', 'bad', 'ok', 'New one'])
+  ]).toEqual(['Not executed', 'idle', 'bad', 'ok', 'New one'])
 })
 it('has words of their own for ballots', () => {
   expect(ballotMark({ status: 'decided', outcome: 'vetoed', option: null }).word).toBe('Vetoed')
   expect(ballotMark({ status: 'decided', outcome: 'SPLIT', option: null }).word).toBe('Deadlocked')
   expect(ballotMark({ status: 'decided', outcome: 'decided', option: 'approve' }).word).toBe('Decided')
-  expect(ballotMark({ status: 'people', outcome: 'vetoed', option: null }).word).toBe('Waits for person')
+  expect(ballotMark({ status: 'people', outcome: 'vetoed', option: null }).word).toBe('Awaiting input')
 })
 it('says first why a run stands still', () => {
   const run = { status: 'running', stuck: null, waitKind: 'ballot', inDoubt: false } as const

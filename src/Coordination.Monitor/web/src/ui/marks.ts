@@ -4,21 +4,23 @@ import type { Mark } from './Chip'
 export const runMarks: Record<RunStatus, Mark> = {
   running: { tone: 'accent', icon: 'play', word: 'Running' },
   cancelling: { tone: 'warn', icon: 'dash', word: 'Cancelling' },
-  compensating: { tone: 'undo', icon: 'undo', word: 'Undoing' },
+  compensating: { tone: 'undo', icon: 'undo', word: 'Compensating' },
   completed: { tone: 'ok', icon: 'check', word: 'Completed' },
   partial: { tone: 'warn', icon: 'half', word: 'Partial' },
   failed: { tone: 'bad', icon: 'cross', word: 'Failed' },
   cancelled: { tone: 'idle', icon: 'dash', word: 'Cancelled' },
   expired: { tone: 'bad', icon: 'hourglass', word: 'Expired' },
 }
+/** For a count of the stored status `running`, which includes runs that wait. */
+export const activeMark: Mark = { ...runMarks.running, word: 'Running or waiting' }
 export const unknownMark = (word: string): Mark => ({ tone: 'idle', icon: 'help', word })
 
 const waitMarks: Record<WaitKind, Mark> = {
   worker: { tone: 'accent', icon: 'play', word: 'Running' },
-  person: { tone: 'vote', icon: 'person', word: 'Waits for person' },
+  person: { tone: 'vote', icon: 'person', word: 'Awaiting input' },
   ballot: { tone: 'vote', icon: 'diamond', word: 'Voting' },
   retry: { tone: 'warn', icon: 'retry', word: 'Retrying' },
-  undo: { tone: 'undo', icon: 'undo', word: 'Undoing' },
+  undo: { tone: 'undo', icon: 'undo', word: 'Compensating' },
   'earlier-steps': { tone: 'idle', icon: 'clock', word: 'Waiting' },
 }
 /** What a person needs to know first: why it stands still, else what it does. */
@@ -31,19 +33,19 @@ export const runMark = (run: Pick<RunSummary, 'status' | 'stuck' | 'waitKind' | 
 export const waitMark = (kind: WaitKind): Mark => waitMarks[kind] ?? unknownMark(kind)
 
 const stepMarks: Record<StepStatus, Mark> = {
-  pending: { tone: 'idle', icon: 'clock', word: 'Not yet' },
+  pending: { tone: 'idle', icon: 'clock', word: 'Pending' },
   dispatched: { tone: 'accent', icon: 'play', word: 'Running' },
   'retry-wait': { tone: 'warn', icon: 'retry', word: 'Retrying' },
-  'input-wait': { tone: 'vote', icon: 'person', word: 'Waits for person' },
+  'input-wait': { tone: 'vote', icon: 'person', word: 'Awaiting input' },
   'ballot-wait': { tone: 'vote', icon: 'diamond', word: 'Voting' },
   done: { tone: 'ok', icon: 'check', word: 'Done' },
   failed: { tone: 'bad', icon: 'cross', word: 'Failed' },
   skipped: { tone: 'idle', icon: 'dash', word: 'Skipped' },
   cancelled: { tone: 'idle', icon: 'dash', word: 'Cancelled' },
-  compensating: { tone: 'undo', icon: 'undo', word: 'Undoing' },
-  'compensation-wait': { tone: 'undo', icon: 'clock', word: 'Undo waits' },
-  compensated: { tone: 'undo', icon: 'undo', word: 'Undone' },
-  'compensation-failed': { tone: 'bad', icon: 'undo', word: 'Undo failed' },
+  compensating: { tone: 'undo', icon: 'undo', word: 'Compensating' },
+  'compensation-wait': { tone: 'undo', icon: 'clock', word: 'Compensation backoff' },
+  compensated: { tone: 'undo', icon: 'undo', word: 'Compensated' },
+  'compensation-failed': { tone: 'bad', icon: 'undo', word: 'Compensation failed' },
 }
 export const stepMark = (status: StepStatus): Mark => stepMarks[status] ?? unknownMark(status)
 
@@ -57,7 +59,7 @@ export const ballotMark = (
   // How the voting ended is not how the ballot ended, where somebody else decided.
   if (ballot.decidedBy === 'people')
     return ballot.option === null
-      ? { tone: 'warn', icon: 'person', word: `Turned down by ${people(ballot)}` }
+      ? { tone: 'warn', icon: 'person', word: `Rejected by ${people(ballot)}` }
       : { tone: 'ok', icon: 'person', word: `Decided by ${people(ballot)}` }
   if (ballot.decidedBy === 'arbiter' && ballot.option !== null) return { tone: 'ok', icon: 'check', word: 'Decided by the arbiter' }
   if (ballot.decidedBy === 'safe-option') return { tone: 'warn', icon: 'shield', word: 'Safe option taken' }
@@ -80,15 +82,15 @@ const ballotOutcomes: Record<string, Mark> = {
   open: { tone: 'vote', icon: 'diamond', word: 'Open' },
 }
 const effectMarks: Record<string, Mark> = {
-  open: { tone: 'accent', icon: 'play', word: 'Under way' },
+  open: { tone: 'accent', icon: 'play', word: 'In progress' },
   accepted: { tone: 'accent', icon: 'clock', word: 'Accepted' },
   succeeded: { tone: 'ok', icon: 'check', word: 'Succeeded' },
   failed: { tone: 'bad', icon: 'cross', word: 'Failed' },
   retryable: { tone: 'warn', icon: 'retry', word: 'Will be retried' },
   unknown: { tone: 'warn', icon: 'help', word: 'Unknown' },
   indoubt: { tone: 'bad', icon: 'help', word: 'In doubt' },
-  notdone: { tone: 'idle', icon: 'dash', word: 'Not done' },
-  givenup: { tone: 'idle', icon: 'dash', word: 'Given up' },
+  notdone: { tone: 'idle', icon: 'dash', word: 'Not executed' },
+  givenup: { tone: 'idle', icon: 'dash', word: 'Abandoned' },
 }
 export const effectMark = (status: string): Mark => effectMarks[status.toLowerCase()] ?? unknownMark(words(status))
 /** `NO_QUORUM`, `NoQuorum` and `no-quorum` are one word. */
@@ -97,7 +99,7 @@ export const plain = (name: string): string =>
 export const letterMark = (state: LetterRow['state']): Mark =>
   (
     ({
-      open: { tone: 'bad', icon: 'cross', word: 'Parked' },
+      open: { tone: 'bad', icon: 'cross', word: 'Open' },
       retried: { tone: 'accent', icon: 'retry', word: 'Retried' },
       discarded: { tone: 'idle', icon: 'dash', word: 'Discarded' },
       superseded: { tone: 'idle', icon: 'chevron', word: 'Replaced' },
