@@ -101,6 +101,23 @@ public sealed class When_settings_are_read : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_string_in_libpq_s_keyword_format_is_refused_without_its_password()
+    {
+        var typed = await Typed.RunAsync(
+            "runs",
+            "list",
+            "--connect-timeout",
+            "0",
+            "--database",
+            $"host=127.0.0.1 user=me password={Secret}"
+        );
+
+        typed.ExitCode.ShouldBe(ExitCode.Usage);
+        typed.All.ShouldContain("semicolons");
+        typed.All.ShouldNotContain(Secret);
+    }
+
+    [Fact]
     public void Passwords_come_from_files()
     {
         var settings = Read(

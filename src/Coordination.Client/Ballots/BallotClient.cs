@@ -194,6 +194,11 @@ public sealed class BallotClient
 
     private async Task SendAsync(IBallotMessage message, string? tenant, CancellationToken cancellationToken)
     {
+        if (message is not OpenBallot)
+        {
+            await PeopleRight.RequireAsync(units, cancellationToken);
+        }
+
         await using var work = units.Create();
         Say(work, message, CurrentStep.TenantOf(tenant));
         await work.CommitAsync(cancellationToken);

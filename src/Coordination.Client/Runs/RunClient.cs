@@ -142,6 +142,7 @@ public sealed class RunClient
     /// </summary>
     public async Task UndoAsync(Guid runId, string requestedBy, string? note = null, CancellationToken cancellationToken = default)
     {
+        await PeopleRight.RequireAsync(units, cancellationToken);
         await using var work = units.Create();
         orders.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
         await work.CommitAsync(cancellationToken);
@@ -176,6 +177,7 @@ public sealed class RunClient
     {
         ArgumentNullException.ThrowIfNull(questionId);
         ArgumentNullException.ThrowIfNull(answer);
+        await PeopleRight.RequireAsync(units, cancellationToken);
         var asked = await queries.AskedAsync([runId], cancellationToken);
         if (
             asked.GetValueOrDefault((runId, stepId, questionId)) is { } question

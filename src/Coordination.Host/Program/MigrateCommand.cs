@@ -5,6 +5,7 @@ using Coordination.Host.Serving;
 using Coordination.Host.Settings;
 using Coordination.Host.Startup;
 using Coordination.Persistence;
+using Npgsql;
 
 namespace Coordination.Host.Migrations;
 
@@ -65,14 +66,19 @@ internal static class MigrateCommand
     {
         var applied = new List<SchemaStep>();
         var begin = Stopwatch.GetTimestamp();
-        await migrator.MigrateAsync(
-            new MigrationProgress(step =>
-            {
-                applied.Add(step);
-                invocation.Output.Line($"apply    {step.Module}/{step.Migration}");
-            }),
-            cancellationToken
-        );
+        var progress = new MigrationProgress(step =>
+        {
+            applied.Add(step);
+            invocation.Output.Line($"apply    {step.Module}/{step.Migration}");
+        });
+        try
+        {
+            await migrator.MigrateAsync(progress, cancellationToken);
+        }
+        catch (Exception error) when (error.GetBaseException() is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
+        {
+            throw new CommandFailure(ExitCode.Failed, await BlockedAsync(settings, cancellationToken), inner: error);
+        }
         var seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
         invocation.Output.Show(
             new { applied },
@@ -84,5 +90,24 @@ internal static class MigrateCommand
                 )
         );
         return ExitCode.Ok;
+    }
+
+    /// <summary>Names the roles whose transactions hold locks on the tables for half a second or longer. Every role may read these two views.</summary>
+    private static async Task<string> BlockedAsync(HostSettings settings, CancellationToken cancellationToken)
+    {
+        const string Holders = """
+            SELECT ARRAY(SELECT DISTINCT l.virtualtransaction || ' ' || a.usename FROM pg_locks l JOIN pg_stat_activity a USING (pid) JOIN pg_class c ON c.oid = l.relation
+                WHERE l.granted AND a.datname = current_database() AND a.usename IS NOT NULL AND c.relnamespace = to_regnamespace('coordination'))
+            """;
+        await using var connection = new NpgsqlConnection(settings.Database!.ConnectionString);
+        await connection.OpenAsync(cancellationToken);
+        await using var command = new NpgsqlCommand(Holders, connection);
+        var before = (string[])(await command.ExecuteScalarAsync(cancellationToken))!;
+        await Task.Delay(TimeSpan.FromMilliseconds(500), cancellationToken);
+        var still = before.Intersect((string[])(await command.ExecuteScalarAsync(cancellationToken))!, StringComparer.Ordinal);
+        var roles = string.Join(", ", still.Select(holder => holder.Split(' ', 2)[1]).Distinct(StringComparer.Ordinal));
+        return "The last step timed out waiting for a table lock; the steps before it are applied. "
+            + (roles.Length > 0 ? $"These roles hold long transactions: {roles}. End their sessions, then run" : "Run")
+            + " `coordination migrate` again.";
     }
 }

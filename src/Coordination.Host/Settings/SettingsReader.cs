@@ -162,7 +162,7 @@ internal static class SettingsReader
         {
             connection = new NpgsqlConnectionStringBuilder(PostgresAddress.ToConnectionString(text));
         }
-        catch (ArgumentException exception) when (PostgresAddress.IsUrl(text))
+        catch (ArgumentException exception) when (PostgresAddress.IsUrl(text) || PostgresAddress.IsKeywordFormat(text))
         {
             problems.Add($"{SettingNames.Database} cannot be read. {exception.Message}");
             return null;

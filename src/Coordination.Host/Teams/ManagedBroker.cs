@@ -87,12 +87,14 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
         return CheckRoutesAsync([.. Lost(change), .. Gained(change)], cancellationToken);
     }
 
-    public override Task CheckRemovalAsync(Team team, CancellationToken cancellationToken)
+    public override Task CheckRemovalAsync(Team team, bool anyway, CancellationToken cancellationToken)
     {
-        if (target.Broker is null && IsMissing && OtherVirtualHosts.Count > 0)
+        // A removal that failed halfway looks like a wrong virtual host, and only the operator knows which it is.
+        if (!anyway && IsMissing && OtherVirtualHosts.Count > 0)
         {
             throw TeamChecks.Refusal(
-                $"The broker user {login} has permissions in the virtual host {string.Join(", ", OtherVirtualHosts)}. Name this installation's with --broker.",
+                $"The broker user {login} has no permissions in the virtual host {VirtualHost}, only in {string.Join(", ", OtherVirtualHosts)}. "
+                    + "Name this installation's virtual host with --broker, or use --anyway to leave the user as it is.",
                 ExitCode.Usage
             );
         }

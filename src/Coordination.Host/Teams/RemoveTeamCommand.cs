@@ -42,7 +42,7 @@ internal static class RemoveTeamCommand
         TeamChecks.RequireEndingSessions(role);
         if (dropsRole)
             TeamChecks.RequireRoleAdministration(role);
-        await broker.CheckRemovalAsync(team, cancellationToken);
+        await broker.CheckRemovalAsync(team, anyway, cancellationToken);
         if (!anyway && await office.Teams.OpenWorkAsync(team.Login, team.Types, cancellationToken) is > 0 and var unfinished)
         {
             throw new CommandFailure(

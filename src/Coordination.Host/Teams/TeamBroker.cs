@@ -58,7 +58,7 @@ internal abstract class TeamBroker : IDisposable
     public virtual Task CheckAsync(TeamChange change, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Checks, without changing anything, that the team can be removed.</summary>
-    public virtual Task CheckRemovalAsync(Team team, CancellationToken cancellationToken) => Task.CompletedTask;
+    public virtual Task CheckRemovalAsync(Team team, bool anyway, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Takes away what the team loses. It runs before the database changes, so that a repeated command still knows what that is.</summary>
     public virtual Task WithdrawAsync(TeamChange change, CancellationToken cancellationToken) => Task.CompletedTask;

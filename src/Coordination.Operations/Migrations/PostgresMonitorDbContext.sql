@@ -282,8 +282,9 @@ SELECT run_id, seq, at, step_id, args, result FROM coordination.effect_journal;
 INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
 VALUES ('20261221215730_Notices', '10.0.15');
 
+SELECT set_config('lock_timeout', '5s', TRUE);
 -- Whether the host assigned this attempt of a step, or this vote, to the agent type. Runs and ballots share the ids of claims: of two tenants, the first keeps the id.
-CREATE FUNCTION coordination.is_assigned(of_run uuid, of_step text, of_attempt integer, undoes boolean, to_type text, of_tenant text) RETURNS boolean
+CREATE OR REPLACE FUNCTION coordination.is_assigned(of_run uuid, of_step text, of_attempt integer, undoes boolean, to_type text, of_tenant text) RETURNS boolean
     LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     work record;
@@ -329,7 +330,7 @@ BEGIN
 END $$;
 
 -- Detaches a team's message, or drops its large value, if the run or ballot exists and the team has no part in it. It never fails a statement.
-CREATE FUNCTION coordination.confine_to_own_runs() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION coordination.confine_to_own_runs() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     id uuid;
     takes_part boolean;
@@ -357,29 +358,36 @@ END $$;
 -- Triggers fire without this privilege. With it, a team could attach the function to a temporary table and ask about other teams.
 REVOKE EXECUTE ON FUNCTION coordination.confine_to_own_runs FROM PUBLIC;
 
-CREATE TRIGGER outbox_of_team BEFORE INSERT ON coordination.outbox FOR EACH ROW
-    WHEN (NEW.written_by LIKE 'team-%' AND NEW.group_id IS NOT NULL) EXECUTE FUNCTION coordination.confine_to_own_runs();
-
-CREATE TRIGGER stored_body_of_team BEFORE INSERT ON coordination.stored_body FOR EACH ROW
-    WHEN (NEW.written_by LIKE 'team-%') EXECUTE FUNCTION coordination.confine_to_own_runs();
-
 -- The stamp is part of the primary key, which the statements of released workers name in ON CONFLICT.
-CREATE FUNCTION coordination.stamp_retry_budget() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION coordination.stamp_retry_budget() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     NEW.worker := SESSION_USER || chr(31) || NEW.worker;
     RETURN NEW;
 END $$;
 
-CREATE TRIGGER retry_budget_of_team BEFORE INSERT ON coordination.retry_budget FOR EACH ROW
-    WHEN (CAST(SESSION_USER AS text) LIKE 'team-%') EXECUTE FUNCTION coordination.stamp_retry_budget();
-
 -- Whether one of the calling team's agents has a claim in the run.
-CREATE FUNCTION coordination.has_claim(of_run uuid) RETURNS boolean LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION coordination.has_claim(of_run uuid) RETURNS boolean LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RETURN EXISTS (SELECT FROM coordination.step_claim c JOIN coordination.team t ON t.name = substr(SESSION_USER, 6) AND t.tenant = c.tenant
         WHERE c.run_id = of_run AND strpos(',' || t.agents || ',' || t.voters || ',', ',' || c.agent_type || ',') > 0);
 END $$;
 
+SELECT set_config('lock_timeout', '5s', TRUE);
+DROP TRIGGER IF EXISTS outbox_of_team ON coordination.outbox;
+CREATE TRIGGER outbox_of_team BEFORE INSERT ON coordination.outbox FOR EACH ROW
+    WHEN (NEW.written_by LIKE 'team-%' AND NEW.group_id IS NOT NULL) EXECUTE FUNCTION coordination.confine_to_own_runs();
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+DROP TRIGGER IF EXISTS stored_body_of_team ON coordination.stored_body;
+CREATE TRIGGER stored_body_of_team BEFORE INSERT ON coordination.stored_body FOR EACH ROW
+    WHEN (NEW.written_by LIKE 'team-%') EXECUTE FUNCTION coordination.confine_to_own_runs();
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+DROP TRIGGER IF EXISTS retry_budget_of_team ON coordination.retry_budget;
+CREATE TRIGGER retry_budget_of_team BEFORE INSERT ON coordination.retry_budget FOR EACH ROW
+    WHEN (CAST(SESSION_USER AS text) LIKE 'team-%') EXECUTE FUNCTION coordination.stamp_retry_budget();
+
+SELECT set_config('lock_timeout', '5s', TRUE);
 CREATE OR REPLACE VIEW coordination.effect_journal_hash AS SELECT run_id, seq, hash FROM coordination.effect_journal
 WHERE left(CAST(SESSION_USER AS text), 5) <> 'team-' OR coordination.has_claim(run_id);
 

@@ -17,16 +17,35 @@ internal static class TeamGrants
         $"COMMENT ON POLICY \"{MarkerOf(team.Login)}\" ON coordination.outbox IS '{TableRights.Revision}'";
 
     public static IEnumerable<string> Revoke(string login) =>
-        [
-            $"""
-                DO $$ DECLARE one record; BEGIN
-                    FOR one IN SELECT tablename, policyname FROM pg_policies WHERE schemaname = 'coordination' AND '{login}' = ANY (roles) LOOP
-                        EXECUTE format('DROP POLICY %I ON coordination.%I', one.policyname, one.tablename);
-                    END LOOP;
-                END $$
-                """,
-            $"REVOKE ALL ON ALL TABLES IN SCHEMA coordination FROM \"{login}\"",
-        ];
+        [DropPolicies(login, "TRUE"), $"REVOKE ALL ON ALL TABLES IN SCHEMA coordination FROM \"{login}\""];
+
+    /// <summary>
+    /// Replaces the team's rights in transactions that each lock one table at most. A transaction that locked several would deadlock with running work, which
+    /// locks them in any order.
+    /// </summary>
+    public static IEnumerable<string[]> Renew(Team team)
+    {
+        var role = $"\"{team.Login}\"";
+        foreach (var right in TableRights.All)
+        {
+            yield return
+            [
+                DropPolicies(team.Login, $"tablename = '{right.Table}'"),
+                $"REVOKE ALL ON coordination.{right.Table} FROM {role}",
+                .. right.AppliesTo(team) ? Grant(right, team, role) : [],
+            ];
+        }
+        yield return [$"REVOKE ALL ON {string.Join(", ", TableRights.Closed.Select(table => $"coordination.{table}"))} FROM {role}"];
+    }
+
+    private static string DropPolicies(string login, string condition) =>
+        $"""
+            DO $$ DECLARE one record; BEGIN
+                FOR one IN SELECT tablename, policyname FROM pg_policies WHERE schemaname = 'coordination' AND '{login}' = ANY (roles) AND {condition} LOOP
+                    EXECUTE format('DROP POLICY %I ON coordination.%I', one.policyname, one.tablename);
+                END LOOP;
+            END $$
+            """;
 
     private static readonly string[] Commands = ["SELECT", "INSERT", "UPDATE", "DELETE"];
 

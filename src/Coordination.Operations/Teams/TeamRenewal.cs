@@ -8,7 +8,7 @@ namespace Coordination.Monitor;
 internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory units, TeamStore teams) : ISchemaFollowUp
 {
     private const string Module = "teams";
-    private const int Attempts = 5;
+    private const int Attempts = 3;
 
     // A team whose role is missing, as after a restore without roles, gets its rights from `teams add`.
     private const string Revisions = """
@@ -59,7 +59,8 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
     {
         // Changing a policy locks its table, and everything else waits behind a statement that waits for that lock.
         string[] begin = ["SET LOCAL lock_timeout = '2s'", "LOCK TABLE coordination.team IN SHARE ROW EXCLUSIVE MODE", Unchanged(team)];
-        await RunAsync([.. begin, .. TeamGrants.Revoke(team.Login), .. TeamGrants.Rights(team)]);
+        foreach (var statements in TeamGrants.Renew(team))
+            await RunAsync([.. begin, .. statements]);
         // Earlier policies let a team claim any step, and such a claim would still open that step. This can take long, so it holds no table lock.
         await RunAsync([
             $"""

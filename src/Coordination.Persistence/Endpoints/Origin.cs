@@ -29,15 +29,17 @@ internal sealed record Origin
         string? Header(string name) => context.TransportHeaders.TryGetHeader(name, out var value) ? Convert.ToString(value) : null;
 
         var delivery = context.TryGetPayload<RabbitMqBasicConsumeContext>(out var found) ? found : null;
+        var publisher =
+            delivery is null ? null
+            : delivery.Properties.UserId is { Length: > 0 } name ? name
+            : Team.Anonymous;
         return new Origin
         {
-            Publisher =
-                delivery is null ? null
-                : delivery.Properties.UserId is { Length: > 0 } user ? user
-                : Team.Anonymous,
+            Publisher = publisher,
             Detour = delivery is null ? null : DetourOf(delivery, Wire.EndpointOf(context.InputAddress.ToString())),
             SentBy = Header(Team.Header),
-            Author = Header(Team.AuthorHeader),
+            // A team that publishes a message is its author, whoever the message names.
+            Author = publisher is not null && Team.IsLogin(publisher) ? null : Header(Team.AuthorHeader),
         };
     }
 

@@ -160,6 +160,8 @@ SELECT b.ballot_id, b.tenant, b.at, b.reason, b.problems FROM coordination.ballo
 INSERT INTO coordination.__migrations_consensus ("MigrationId", "ProductVersion")
 VALUES ('20261222011001_OwnBallots', '10.0.15');
 
+SELECT set_config('lock_timeout', '5s', TRUE);
+
 CREATE OR REPLACE VIEW coordination.own_ballot WITH (security_barrier) AS
 SELECT b.ballot_id, b.tenant, b.run_id, b.policy, b.tier, b.requester, b.question, b.options, lower(b.status) AS status,
     b.option, b.decided_by, b.opened_at, b.ends_at, b.decided_at, CASE WHEN b.status = 'Decided' OR b.in_full THEN b.outcome END AS outcome,

@@ -293,6 +293,8 @@ FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_
 INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
 VALUES ('20261222011638_NotCompensated', '10.0.15');
 
+SELECT set_config('lock_timeout', '5s', TRUE);
+
 CREATE OR REPLACE VIEW coordination.coord_v1_steps AS
 SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.step ->> 'agentType' AS agent_type,
        s.step ->> 'status' AS status, (s.step ->> 'attempt')::int AS attempt, s.step ->> 'reason' AS reason, s.step ->> 'detail' AS detail,

@@ -207,7 +207,9 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
 
     /// <summary>A team can write any message into a dead letter, so the message stays that team's when it is retried.</summary>
     private static OutgoingMessage Authored(OutgoingMessage message, string? writer) =>
-        writer is not null && Team.IsLogin(writer) ? Team.With(message, Team.AuthorHeader, writer) : message;
+        writer is not null && Team.IsLogin(writer)
+            ? Team.With(Team.SentBy(message.Headers.ContainsKey(Team.Header) ? writer : null, message), Team.AuthorHeader, writer)
+            : message;
 
     private static string? Text(DbDataReader reader, int ordinal) => reader.IsDBNull(ordinal) ? null : reader.GetString(ordinal);
 }

@@ -17,6 +17,11 @@ public static class PostgresAddress
     /// </exception>
     public static string ToConnectionString(string text)
     {
+        if (IsKeywordFormat(text))
+        {
+            throw Refuse("libpq's keyword format is not supported. Separate the settings with semicolons, or use a postgres:// URL.");
+        }
+
         if (!IsUrl(text))
         {
             return text;
@@ -48,6 +53,10 @@ public static class PostgresAddress
             }
         }
     }
+
+    /// <summary>Npgsql would read all of <c>host=db password=secret</c> as the host's name, which messages then show.</summary>
+    internal static bool IsKeywordFormat(string? text) =>
+        text?.Split(';')[0].Split('=', 3) is [var key, _, _] && key.Trim().Equals("host", StringComparison.OrdinalIgnoreCase);
 
     internal static bool IsUrl(string? text) => text?.TrimStart().Split("://")[0].ToLowerInvariant() is "postgres" or "postgresql";
 

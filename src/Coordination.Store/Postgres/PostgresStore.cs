@@ -13,6 +13,8 @@ internal sealed class PostgresStore(
     TimeProvider clock
 ) : IUnitOfWorkFactory, IJoinsTransactions
 {
+    private const int MaxAttempts = 3;
+
     // Asked for late: the endpoints themselves are built on the store.
     private readonly Lazy<IEarlyHandOver?> early = new(early);
     private SameDatabase? sameDatabase;
@@ -44,6 +46,25 @@ internal sealed class PostgresStore(
         Statement statement,
         Func<DbDataReader, T> read,
         CancellationToken cancellationToken = default
+    )
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await QueryOnceAsync(statement, read, cancellationToken).ConfigureAwait(false);
+            }
+            catch (PostgresException lost) when (lost.SqlState == PostgresErrorCodes.DeadlockDetected && attempt < MaxAttempts)
+            {
+                // Even a read can lose a deadlock, to a command that changes a table's policies. The statement was its own transaction and has rolled back.
+            }
+        }
+    }
+
+    private async Task<IReadOnlyList<T>> QueryOnceAsync<T>(
+        Statement statement,
+        Func<DbDataReader, T> read,
+        CancellationToken cancellationToken
     )
     {
         await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);

@@ -19,11 +19,12 @@ public sealed class SchemaMigrator
     {
         this.followUp = followUp;
         this.database = database;
-        this.modules = [.. modules];
+        // Views of other modules read the tables of messaging.
+        this.modules = [.. modules.OrderBy(module => module.Name != SchemaModule.Messaging)];
     }
 
     /// <summary>
-    /// Applies what is missing, module by module in the order of registration. Several processes may call it at once: one works, the others wait and
+    /// Applies what is missing, messaging first, then the other modules in the order of registration. Several processes may call it at once: one works, the others wait and
     /// find nothing to do. <paramref name="progress"/> hears of each migration before it runs.
     /// </summary>
     /// <remarks>The migrations are no part of a transaction scope around this call.</remarks>

@@ -16,7 +16,7 @@ internal sealed class TeamRightException(string login, PostgresException refusal
         bool Names(string relation) => refusal.MessageText.Contains(relation, StringComparison.Ordinal);
         if (ViewsForPeople.Any(Names))
         {
-            return $"The login {login} may not read questions, steps or ballot records. Only a team for people may: use the login of a team that was created "
+            return $"The login {login} may not read or decide questions and ballots, read steps, or compensate a finished run. Only a team for people may: use the login of a team that was created "
                 + "with `coordination teams add NAME --for-people`. If this is such a team, run `coordination migrate` to renew its rights.";
         }
 

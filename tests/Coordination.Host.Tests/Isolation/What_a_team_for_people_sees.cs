@@ -91,6 +91,22 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
         typed.All.ShouldNotContain(PostgresErrorCodes.InsufficientPrivilege);
     }
 
+    [Fact]
+    public async Task Another_team_s_answer_is_refused_before_it_is_sent()
+    {
+        var id = Guid.CreateVersion7();
+        Func<Task>[] calls =
+        [
+            () => Street.Shop.AnswerAsync(id, "one", "pay", true, "ana", Cancel),
+            () => Street.Shop.UndoAsync(id, "ana", cancellationToken: Cancel),
+            () => Street.ShopsBallots.AnswerAsync(id, "refund", "ana", cancellationToken: Cancel),
+            () => Street.ShopsBallots.CancelAsync(id, "ana", cancellationToken: Cancel),
+        ];
+
+        foreach (var call in calls)
+            (await Should.ThrowAsync<DbException>(call)).Message.ShouldContain("--for-people");
+    }
+
     private ServiceProvider Client(string team) =>
         new ServiceCollection().AddCoordinationClient(Street.Logins[team].Database).BuildServiceProvider();
 

@@ -131,6 +131,21 @@ public sealed class When_a_dead_letter_of_a_team_is_retried(Intruders intruders)
         await intruders.ShouldCompleteAsync(run);
     }
 
+    [Fact]
+    public async Task A_forged_header_puts_the_blame_on_no_other_team()
+    {
+        var desk = Street.Logins["desk"].Name;
+        var sent = Team.With(Intruders.Result(Guid.CreateVersion7(), "one"), Team.AuthorHeader, desk);
+        var parked = Team.SentBy(desk, Order(Guid.CreateVersion7(), "far-work"));
+
+        await Street.SendAsync("far", sent);
+        await intruders.ParkAsync("far", parked);
+        await intruders.RetryAsync(parked);
+
+        foreach (var letter in (DeadLetter[])[await ParkedAsync(sent), await ParkedAsync(parked)])
+            $"{letter.Detail} {string.Join(' ', letter.Message.Headers.Values)}".ShouldNotContain(Street.NameOf("desk"));
+    }
+
     private static OutgoingMessage Order(Guid run, string agentType) =>
         Street.Message(
             Wire.AgentEndpoint(agentType),

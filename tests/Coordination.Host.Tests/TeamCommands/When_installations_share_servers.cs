@@ -44,6 +44,17 @@ public sealed class When_installations_share_servers(TwoInstallations servers)
     }
 
     [Fact]
+    public async Task Removing_a_team_in_the_wrong_virtual_host_is_refused()
+    {
+        var login = await Production.AddAsync(team);
+
+        var removed = await (Production with { Broker = Staging.Broker }).TeamsAsync("remove", team);
+
+        removed.ShouldExitWith(ExitCode.Usage).Error.ShouldContain(Production.VirtualHost);
+        await login.ShouldWorkAsync();
+    }
+
+    [Fact]
     public async Task A_role_that_an_administrator_created_for_something_else_is_refused()
     {
         await Staging.ExecuteAsync($"CREATE ROLE \"team-{team}\" LOGIN PASSWORD 'theirs'");

@@ -12,6 +12,8 @@ internal sealed class BallotsForPeople : Migration
     protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.Sql(
             """
+            SELECT set_config('lock_timeout', '5s', TRUE);
+
             CREATE OR REPLACE VIEW coordination.own_ballot WITH (security_barrier) AS
             SELECT b.ballot_id, b.tenant, b.run_id, b.policy, b.tier, b.requester, b.question, b.options, lower(b.status) AS status,
                 b.option, b.decided_by, b.opened_at, b.ends_at, b.decided_at, CASE WHEN b.status = 'Decided' OR b.in_full THEN b.outcome END AS outcome,

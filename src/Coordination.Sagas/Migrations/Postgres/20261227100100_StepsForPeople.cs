@@ -15,6 +15,8 @@ internal sealed class StepsForPeople : Migration
     protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.Sql(
             """
+            SELECT set_config('lock_timeout', '5s', TRUE);
+
             CREATE OR REPLACE VIEW coordination.coord_v1_steps AS
             SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.step ->> 'agentType' AS agent_type,
                    s.step ->> 'status' AS status, (s.step ->> 'attempt')::int AS attempt, s.step ->> 'reason' AS reason, s.step ->> 'detail' AS detail,
