@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Coordination.Persistence;
 
 namespace Coordination.Monitor;
 
@@ -110,11 +111,6 @@ internal static class MatterRules
         : now - (last.SettledAt ?? last.CreatedAt) >= Doubled(options.RemindAfter, last.Number, TimeSpan.FromDays(1)) ? last.Number + 1
         : null;
 
-    private static TimeSpan Doubled(TimeSpan first, int times, TimeSpan most)
-    {
-        // Whoever asks for reminders every two days gets them.
-        var longest = first > most ? first : most;
-        var doubled = first * Math.Pow(2, Math.Min(times, 12));
-        return doubled < longest ? doubled : longest;
-    }
+    // A configured interval that is longer than the cap stays as it is.
+    private static TimeSpan Doubled(TimeSpan first, int times, TimeSpan cap) => Backoff.After(times, first, first > cap ? first : cap);
 }

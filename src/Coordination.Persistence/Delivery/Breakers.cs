@@ -81,10 +81,7 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
             }
 
             (breaker.IsClosed, breaker.IsProbed) = (false, false);
-            breaker.Pause =
-                opened ? firstPause
-                : breaker.Pause * 2 < longest ? breaker.Pause * 2
-                : longest;
+            breaker.Pause = opened ? firstPause : Backoff.After(1, breaker.Pause, longest);
             breaker.Since = clock.GetTimestamp();
             return opened;
         }

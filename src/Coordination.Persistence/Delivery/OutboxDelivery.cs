@@ -221,8 +221,7 @@ internal sealed partial class OutboxDelivery
         }
 
         LogRefused(row.Id, row.Message.MessageType, row.Message.Destination, reason, row.Attempts + 1, options.MaxAttempts);
-        // Beyond twenty doublings any delay is over the minute, and soon over what a time span holds.
-        var delay = Min(options.RetryDelay * Math.Pow(2, Math.Min(row.Attempts, 20)), TimeSpan.FromMinutes(1));
+        var delay = Backoff.After(row.Attempts, options.RetryDelay, TimeSpan.FromMinutes(1));
         await BestEffort(() => store.PostponeAsync([row.Id], reason, delay, counts: true, CancellationToken.None)).ConfigureAwait(false);
     }
 
@@ -407,12 +406,10 @@ internal sealed partial class OutboxDelivery
             {
                 StoreFailed(e);
                 await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(false);
-                delay = Min(delay * 2, TimeSpan.FromSeconds(5));
+                delay = Backoff.After(1, delay, TimeSpan.FromSeconds(5));
             }
         }
     }
-
-    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     [LoggerMessage(3002, LogLevel.Warning, "Message {Id} ({Type}) for {Destination} was refused, attempt {Attempt} of {Max}: {Reason}")]
     private partial void LogRefused(long id, string type, string destination, string reason, int attempt, int max);

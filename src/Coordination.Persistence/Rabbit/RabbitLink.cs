@@ -94,10 +94,7 @@ internal sealed partial class RabbitLink(
                 return;
             }
 
-            pause =
-                pause == TimeSpan.Zero ? TimeSpan.FromMilliseconds(100)
-                : pause * 2 < LongestPause ? pause * 2
-                : LongestPause;
+            pause = Backoff.Next(pause, TimeSpan.FromMilliseconds(100), LongestPause);
         }
     }
 

@@ -71,10 +71,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
             await Task.Delay(pause * (0.5 + Random.Shared.NextDouble()), clock, either.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lost.ThrowIfCancellationRequested();
-            pause =
-                pause == TimeSpan.Zero ? TimeSpan.FromMilliseconds(100)
-                : pause * 2 < LongestPause ? pause * 2
-                : LongestPause;
+            pause = Backoff.Next(pause, TimeSpan.FromMilliseconds(100), LongestPause);
         }
     }
 

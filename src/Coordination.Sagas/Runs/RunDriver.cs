@@ -330,7 +330,13 @@ public sealed class RunDriver
         var times = Envelope.DefaultHops - cause.HopsLeft;
         if (times is < 0 or >= CancelTimes)
             throw UnknownRun(context.Message);
-        mail.Again(Work(context), cause, TeamOf(context), context.Message, TimeSpan.FromMilliseconds(100 << times));
+        mail.Again(
+            Work(context),
+            cause,
+            TeamOf(context),
+            context.Message,
+            Backoff.After(times, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue)
+        );
     }
 
     internal static MessageRefusedException UnknownRun(IRunMessage message) =>

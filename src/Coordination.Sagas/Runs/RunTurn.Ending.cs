@@ -1,5 +1,6 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Persistence;
 
 namespace Coordination.Sagas.Runs;
 
@@ -64,11 +65,7 @@ internal sealed partial class RunTurn
     private bool IsBeingUndone(StepState step) =>
         step.Status == StepStatus.Compensating || (step.Status == StepStatus.CompensationWait && !IsPutAside(step));
 
-    private TimeSpan UndoPause(int further)
-    {
-        var ceiling = FirstUndoPause * Math.Pow(2, Math.Min(further, 20));
-        return (ceiling < LastUndoPause ? ceiling : LastUndoPause) * (0.5 + context.Jitter / 2);
-    }
+    private TimeSpan UndoPause(int further) => Backoff.After(further, FirstUndoPause, LastUndoPause) * (0.5 + context.Jitter / 2);
 
     private static readonly TimeSpan FirstUndoPause = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LastUndoPause = TimeSpan.FromMinutes(10);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Persistence;
 using Coordination.Sagas.Claims;
 using Coordination.Workers;
 
@@ -424,8 +425,8 @@ internal sealed partial class RunTurn
             first = Math.Max(first, standard.BaseDelayMs ?? 200);
             cap = Math.Max(cap, standard.MaxDelayMs ?? 20_000);
         }
-        var ceiling = Math.Min(cap, first * Math.Pow(2, Math.Min(failures - 1, 40)));
-        return TimeSpan.FromMilliseconds(ceiling * context.Jitter);
+        var ceiling = Backoff.After(failures - 1, TimeSpan.FromMilliseconds(first), TimeSpan.FromMilliseconds(cap));
+        return TimeSpan.FromMilliseconds(ceiling.TotalMilliseconds * context.Jitter);
     }
 
     /// <summary>The input was none for the agent that was asked. An agent of another contract may read it: each is asked once.</summary>
@@ -452,8 +453,7 @@ internal sealed partial class RunTurn
     /// <summary>A worker of another version was asked. That is no failure of the step: one that fits may be there, or come.</summary>
     private void WaitForAnother(string id, StepStatus wait, string reason, string? detail, string? incidentId)
     {
-        var delay = FirstAnother * Math.Pow(2, Math.Min(At(id).Attempt - 1, 20));
-        delay = (delay < LastAnother ? delay : LastAnother) * (0.5 + context.Jitter);
+        var delay = Backoff.After(At(id).Attempt - 1, FirstAnother, LastAnother) * (0.5 + context.Jitter);
         Wait(id, wait, delay, At(id).Failures, reason, detail, incidentId);
     }
 

@@ -16,7 +16,7 @@ internal sealed class Announcer(
     ILogger<Announcer> logger
 ) : DetachedService
 {
-    private const int MostDoublings = 4;
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -34,7 +34,7 @@ internal sealed class Announcer(
             }
             catch (Exception exception) when (!either.IsCancellationRequested)
             {
-                failures = Math.Min(failures + 1, MostDoublings);
+                failures++;
                 if (DatabaseSetup.FaultOf(exception) is null)
                 {
                     logger.AnnounceFailed(exception);
@@ -45,7 +45,10 @@ internal sealed class Announcer(
                 return;
             }
 
-            var pause = failures > 0 ? TimeSpan.FromSeconds(1 << (failures - 1)) : Interval * (0.9 + Random.Shared.NextDouble() / 5);
+            var pause =
+                failures > 0
+                    ? Backoff.After(failures - 1, TimeSpan.FromSeconds(1), MaxRetryDelay)
+                    : Interval * (0.9 + Random.Shared.NextDouble() / 5);
             await Task.Delay(pause, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

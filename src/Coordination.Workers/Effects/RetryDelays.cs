@@ -1,4 +1,5 @@
 using Coordination.Contracts.V1;
+using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
@@ -22,8 +23,8 @@ internal static class RetryDelays
     {
         var first = plan?.BaseDelayMs ?? First.TotalMilliseconds;
         var cap = Math.Max(first, plan?.MaxDelayMs ?? Cap.TotalMilliseconds);
-        var ceiling = Math.Min(cap, first * Math.Pow(2, Math.Min(failures, 30)));
-        return (retryAfter ?? TimeSpan.Zero) + TimeSpan.FromMilliseconds(ceiling * jitter);
+        var ceiling = Backoff.After(failures, TimeSpan.FromMilliseconds(first), TimeSpan.FromMilliseconds(cap));
+        return (retryAfter ?? TimeSpan.Zero) + TimeSpan.FromMilliseconds(ceiling.TotalMilliseconds * jitter);
     }
 
     /// <summary>

@@ -217,11 +217,7 @@ internal sealed class AttemptRunner(
         answer = answer.After(time.GetElapsedTime(attempt.Claim.AskedAt));
         var message = answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref answer, attempt.Agent);
         var (unknown, replaced, stored) = (false, false, false);
-        for (
-            var pause = TimeSpan.FromMilliseconds(50);
-            attempt.Cause != StopCause.LeaseLost;
-            pause = pause < MaxPause ? pause * 2 : MaxPause
-        )
+        for (var pause = TimeSpan.FromMilliseconds(50); attempt.Cause != StopCause.LeaseLost; pause = Backoff.After(1, pause, MaxPause))
         {
             try
             {

@@ -137,7 +137,7 @@ internal sealed class ClaimJournal(
             records = await LightAsync(records);
         }
 
-        for (var pause = FirstPause; ; pause = pause < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; ; pause = Backoff.After(1, pause, LongestPause))
         {
             ThrowIfLost();
             try
@@ -277,7 +277,7 @@ internal sealed class ClaimJournal(
     /// <summary>Reads, as long as it takes and the claim is ours.</summary>
     private async Task<T> CertainlyAsync<T>(Func<Task<T>> read)
     {
-        for (var pause = FirstPause; ; pause = pause < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; ; pause = Backoff.After(1, pause, LongestPause))
         {
             ThrowIfLost();
             try

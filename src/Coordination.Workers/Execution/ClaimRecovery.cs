@@ -89,7 +89,7 @@ internal sealed class ClaimRecovery(
             // Jitter, so that many processes do not ask at the same moment; longer while the database is away.
             await Task.WhenAny(
                 Volatile.Read(ref woken).Task,
-                PauseAsync(options.PollInterval * (1 << failures) * (0.75 + jitter() / 2), cancellationToken)
+                PauseAsync(Backoff.After(failures, options.PollInterval, TimeSpan.MaxValue) * (0.75 + jitter() / 2), cancellationToken)
             );
             if (woken.Task.IsCompleted)
             {

@@ -1,0 +1,16 @@
+namespace Coordination.Persistence;
+
+/// <summary>Exponential backoff without jitter, which each caller adds from its own source of randomness.</summary>
+internal static class Backoff
+{
+    /// <summary>The first delay doubled so many times, up to the cap. No count overflows it.</summary>
+    public static TimeSpan After(int doublings, TimeSpan first, TimeSpan cap)
+    {
+        var ticks = Math.ScaleB(first.Ticks, Math.Max(0, doublings));
+        return ticks < cap.Ticks ? TimeSpan.FromTicks((long)ticks) : cap;
+    }
+
+    /// <summary>The delay that follows another one, for a loop that keeps its delay instead of a count.</summary>
+    public static TimeSpan Next(TimeSpan previous, TimeSpan first, TimeSpan cap) =>
+        previous == TimeSpan.Zero ? first : After(1, previous, cap);
+}
