@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Data.Common;
 using MassTransit;
 
 namespace Coordination.Persistence;
@@ -12,9 +11,7 @@ public static class Faults
     public static bool IsDatabaseAway(Exception exception) =>
         exception switch
         {
-            _ when Outage.Is(exception) => true,
-            // SQLITE_IOERR, SQLITE_FULL
-            Microsoft.Data.Sqlite.SqliteException { SqliteErrorCode: 10 or 13 } => true,
+            _ when SqlErrors.Classify(exception) == SqlError.Unavailable => true,
             AggregateException { InnerException: { } inner } => IsDatabaseAway(inner),
             { InnerException: { } inner } when exception is SagaException or MassTransitException => IsDatabaseAway(inner),
             _ => false,
@@ -25,10 +22,7 @@ public static class Faults
         exception switch
         {
             GuardFailedException => true,
-            // serialization failure, deadlock, unique violation
-            DbException { SqlState: "40001" or "40P01" or "23505" } => true,
-            // SQLITE_BUSY, SQLITE_LOCKED, SQLITE_CONSTRAINT
-            Microsoft.Data.Sqlite.SqliteException { SqliteErrorCode: 5 or 6 or 19 } => true,
+            _ when SqlErrors.Classify(exception) == SqlError.Conflict => true,
             { InnerException: { } inner } when exception is SagaException or MassTransitException => IsConflict(inner),
             _ => false,
         };

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
@@ -239,7 +238,7 @@ internal sealed class AttemptRunner(
                 // A commit whose end we did not see may have been ours.
                 return unknown && await claims.IsClosedAsync(attempt.Claim, CancellationToken.None) ? answer.Outcome : Fenced(attempt);
             }
-            catch (Exception exception) when (IsOfTheAnswer(exception) && !replaced)
+            catch (Exception exception) when (SqlErrors.Classify(exception) == SqlError.InvalidValue && !replaced)
             {
                 // No repetition helps, and the run would wait for as long as this worker lives.
                 replaced = true;
@@ -257,15 +256,6 @@ internal sealed class AttemptRunner(
 
         return Fenced(attempt);
     }
-
-    /// <summary>The database takes answers, and not this one: a value it cannot hold.</summary>
-    private static bool IsOfTheAnswer(Exception error) =>
-        error
-            is DbException { SqlState: ['2', '2', ..] or ['5', '4', ..] }
-                or ArgumentException
-                or InvalidCastException
-                or FormatException
-                or NotSupportedException;
 
     /// <summary>For anyone, or for those who can do what this worker cannot.</summary>
     private async Task<string> HandBackAsync(Attempt attempt, Needs? needs)

@@ -173,7 +173,7 @@ internal sealed class ClaimJournal(
             {
                 // Another step of the run took the number.
             }
-            catch (Exception error) when (error is not OperationCanceledException && !IsForGood(error))
+            catch (Exception error) when (error is not OperationCanceledException && !IsPermanent(error))
             {
                 unknown = true;
                 logger.JournalPostponed(error, Claim.Order.StepId, Claim.Order.RunId, pause.TotalMilliseconds);
@@ -253,17 +253,7 @@ internal sealed class ClaimJournal(
         await work.CommitAsync(CancellationToken.None);
     }
 
-    /// <summary>The database, or its driver, does not take the record as it is: no repetition helps.</summary>
-    private static bool IsForGood(Exception error) =>
-        error switch
-        {
-            DbException { SqlState: { Length: 5 } state } => state.StartsWith("22", StringComparison.Ordinal)
-                || state.StartsWith("42", StringComparison.Ordinal),
-            // SQLite: a missing table, a broken constraint, a value that is too large or of the wrong kind.
-            Microsoft.Data.Sqlite.SqliteException sqlite => sqlite.SqliteErrorCode is 1 or 18 or 19 or 20,
-            ArgumentException or InvalidCastException or FormatException or NotSupportedException => true,
-            _ => false,
-        };
+    private static bool IsPermanent(Exception error) => SqlErrors.Classify(error) is SqlError.InvalidValue or SqlError.Setup;
 
     /// <summary>Whether the last of the records, which is told apart by its time and writer, is in the journal.</summary>
     private async Task<bool> IsStoredAsync(IReadOnlyList<JournalRecord> records)
@@ -284,7 +274,7 @@ internal sealed class ClaimJournal(
             {
                 return await read();
             }
-            catch (Exception error) when (error is DbException or TimeoutException or IOException && !IsForGood(error))
+            catch (Exception error) when (error is DbException or TimeoutException or IOException && !IsPermanent(error))
             {
                 // A guess would be wrong half of the time.
                 await Task.Delay(pause * (0.5 + jitter()), time, CancellationToken.None);
