@@ -77,7 +77,7 @@ public sealed class When_an_agent_is_tested
         var context = new TestAgentContext { Stops = { StopTarget.Tool("pay") } };
 
         await WorkAsync(context, "note");
-        await Should.ThrowAsync<StepHeld>(WorkAsync(context, "pay"));
+        await Should.ThrowAsync<SuspendSignal>(WorkAsync(context, "pay"));
 
         context.Held.ShouldBe(["pay@1"]);
         var later = await context.NextAttemptAsync();

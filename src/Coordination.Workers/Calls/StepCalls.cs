@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// The child runs of a step. Each has its id from the step and its name, so that a step which begins again finds them. A child run that has not ended
-/// by the time the attempt is idle suspends it with <see cref="RunsAwaited"/>, and the step resumes when one of its child runs ends.
+/// by the time the attempt is idle suspends it with <see cref="Wait.ChildRuns"/>, and the step resumes when one of its child runs ends.
 /// </summary>
 internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
@@ -44,7 +44,7 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
             );
         }
 
-        return end ?? throw suspension.Raise(new RunsAwaited([name]));
+        return end ?? throw suspension.Raise(SuspendSignal.ForChildRun(name));
     }
 
     /// <summary>The child run if it ends while the attempt keeps its slot; otherwise null.</summary>
@@ -53,7 +53,7 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var inPlace = settings.InPlace();
         var idle = suspension.IdleAsync(inPlace, decided.Token);
-        var ended = runs.EndAsync(id, inPlace + RunsAwaited.Longest, decided.Token);
+        var ended = runs.EndAsync(id, inPlace + Wait.MaxUnwoken, decided.Token);
         try
         {
             if (await Task.WhenAny(ended, idle) == ended && await ended is { } end)

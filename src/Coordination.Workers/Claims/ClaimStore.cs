@@ -74,7 +74,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
     internal Statement Taken(StepClaim claim) => Insert(claim, "'open', @owner, 1", sql.NowPlus("@ttl"), null, Owner, Ttl);
 
     /// <summary>Adds a claim to the unit of work that only another worker can take.</summary>
-    public InsertedRow InsertAside(IUnitOfWork work, StepClaim claim, Needs needs) =>
+    public InsertedRow InsertAside(IUnitOfWork work, StepClaim claim, Wait.CompatibleWorker needs) =>
         Insert(work, claim, Insert(claim, "'open', NULL, 0", sql.NowPlus("@aside"), needs.Contract, Aside));
 
     private static InsertedRow Insert(IUnitOfWork work, StepClaim claim, Statement statement)
@@ -360,7 +360,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         );
 
     /// <summary>Leaves a claim of ours to a worker that can carry it out; does nothing when it is not ours any more.</summary>
-    public Task<int> StandAsideAsync(StepClaim claim, Needs needs, CancellationToken cancellationToken) =>
+    public Task<int> StandAsideAsync(StepClaim claim, Wait.CompatibleWorker needs, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
                 $"""

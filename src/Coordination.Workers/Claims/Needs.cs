@@ -2,16 +2,14 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>What an attempt needs of the worker that carries it out, where not every worker of its agent type will do.</summary>
-/// <param name="Contract">The contract its plan names; null: any.</param>
-/// <param name="Definition">The definition of the agent that began it; null: it was not begun, or any will do.</param>
-internal sealed record Needs(string? Contract, string? Definition)
+/// <summary>What a step needs of its worker, where not every worker of its agent type is compatible.</summary>
+internal static class Needs
 {
-    /// <summary>What an agent lacks for a step that nobody has begun; null when it lacks nothing.</summary>
-    public static Needs? Of(StepOrder order, AgentRegistration agent) =>
+    /// <summary>What an agent lacks for a step that has not begun; null when it lacks nothing.</summary>
+    public static Wait.CompatibleWorker? Of(StepOrder order, AgentRegistration agent) =>
         order is CarryOutOrder { Contract: { } contract }
         && !BodyContract.SpokenBy(agent.Contract).Contains(contract, StringComparer.Ordinal)
-            ? new Needs(contract, null)
+            ? new Wait.CompatibleWorker(contract, null)
             : null;
 
     /// <summary>Old enough for nobody to take it for lost: who does not know of needs passes it over.</summary>

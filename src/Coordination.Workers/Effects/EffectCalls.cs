@@ -156,7 +156,7 @@ internal sealed class EffectCalls(
     private async Task SuspendedAsync(EffectIntent intent, EffectScope scope, Exception signal, bool escaped)
     {
         // An author who asks a person or starts a child run inside a call knows that it runs again. A stop or a doubt can hit any nested call.
-        var isAuthorsWait = signal is RunsAwaited or InputRequiredException { IsFromAgent: true };
+        var isAuthorsWait = signal is SuspendSignal { Wait: Wait.ChildRuns } or InputRequiredException { IsFromAgent: true };
         var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
         if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
         {

@@ -42,7 +42,7 @@ internal sealed class EffectLedger(
     }
 
     /// <summary>Reads what earlier attempts, or earlier owners of this one, have written.</summary>
-    /// <exception cref="OtherDefinitionException">This worker cannot go on with the step.</exception>
+    /// <exception cref="SuspendSignal">This worker cannot go on with the step.</exception>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         var records = await journal.LoadAsync(cancellationToken);
@@ -52,7 +52,7 @@ internal sealed class EffectLedger(
             { } other
         )
         {
-            throw new OtherDefinitionException(other.Definition ?? "");
+            throw new SuspendSignal(new Wait.CompatibleWorker(null, other.Definition ?? ""));
         }
 
         lock (gate)

@@ -86,7 +86,7 @@ internal sealed class EffectSession
     public Task FlushAsync() => journal.FlushAsync();
 
     /// <inheritdoc cref="StepRest.After"/>
-    public Rest? RestAfter(Exception error, AgentOptions options) => StepRest.After(error, options, settings, journal.Now);
+    public Wait.Backoff? BackoffAfter(Exception error, AgentOptions options) => StepRest.After(error, options, settings, journal.Now);
 
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
         EffectIntent.Of(tool.Under(settings.Order), args, settings.Tenant, settings.Order.RunId, StepOfKeys, decision);
@@ -155,7 +155,9 @@ internal sealed class EffectSession
             return await call();
         }
         catch (Exception signal)
-            when (signal is StepHeld || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown))
+            when (signal is SuspendSignal { Wait: Wait.Paused }
+                || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown)
+            )
         {
             Suspension.Raise(signal);
             throw;

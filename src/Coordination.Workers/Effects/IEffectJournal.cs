@@ -13,7 +13,7 @@ internal interface IEffectJournal
     Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change);
 
     /// <summary>Lets a read begin, which appends no intent. Only a stop of its tool holds it.</summary>
-    /// <exception cref="StepHeld">Its tool is stopped.</exception>
+    /// <exception cref="SuspendSignal">Its tool is stopped.</exception>
     Task AdmitReadAsync(JournalRecord intent) => Task.CompletedTask;
 
     /// <summary>A result that the journal only names; null: it is not kept any more.</summary>

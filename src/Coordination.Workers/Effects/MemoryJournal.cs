@@ -8,7 +8,7 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
     private readonly Dictionary<Guid, string> uses = [];
 
     /// <summary>Why a call must not begin now; null: it may.</summary>
-    public Func<JournalRecord, StepHeld?> Holding { get; set; } = _ => null;
+    public Func<JournalRecord, SuspendSignal?> Holding { get; set; } = _ => null;
 
     public DateTimeOffset Now
     {

@@ -9,7 +9,7 @@ internal static class StepRest
     /// A call may be made again later, or the agent's own code was refused by a target that has said when to come again. Null: the step has failed. What undoing waits for the
     /// run has to know: it does not hold its end for it.
     /// </summary>
-    public static Rest? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
+    public static Wait.Backoff? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
     {
         if (settings.Order.Compensating)
         {
@@ -27,7 +27,9 @@ internal static class StepRest
                 TargetWishes.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
                 "a service that it calls asked it to retry later"
             );
-        return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline) ? null : new Rest(now + wait, why);
+        return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline)
+            ? null
+            : new Wait.Backoff(now + wait, why);
     }
 
     /// <summary>The backoff that an error is or wraps: a failure whose call may be made again after a known time.</summary>

@@ -164,20 +164,21 @@ internal sealed class StepIntake(
         var outcome = "lost";
         try
         {
-            var answer =
-                await executor.ExecuteAsync(
-                    agent,
-                    step,
-                    envelope,
-                    now,
-                    progress: null,
-                    effects: null,
-                    () =>
-                        cancellationToken.IsCancellationRequested ? StopCause.Shutdown
-                        : timeout.IsCancellationRequested ? StopCause.TimedOut
-                        : StopCause.None,
-                    either.Token
-                ) ?? throw new OperationCanceledException(cancellationToken);
+            var ended = await executor.ExecuteAsync(
+                agent,
+                step,
+                envelope,
+                now,
+                progress: null,
+                effects: null,
+                () =>
+                    cancellationToken.IsCancellationRequested ? StopCause.Shutdown
+                    : timeout.IsCancellationRequested ? StopCause.TimedOut
+                    : StopCause.None,
+                either.Token
+            );
+            // An inline agent has no journal to resume from: only a shutdown ends it without a reply.
+            var answer = (ended as AttemptOutcome.Reply)?.Answer ?? throw new OperationCanceledException(cancellationToken);
             answer = answer.After(time.GetElapsedTime(started));
             await StoreAsync(work, step.RunId, answer, cancellationToken);
             work.Send(answers.Of(step, envelope, ref answer, agent));

@@ -70,15 +70,10 @@ internal sealed class AttemptRunner(
             logger.AttemptStarted(agent.Type, order.StepId, order.RunId, order.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
             var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);
-            (var answer, agentEnds) = await CarryOutAsync(attempt, progress);
+            (var ended, agentEnds) = await CarryOutAsync(attempt, progress);
             Failpoint.Hit(Failpoints.EffectDone);
             await progress.CloseAsync();
-            outcome =
-                attempt.Cause == StopCause.LeaseLost ? Fenced(attempt)
-                : answer is null ? await HandBackAsync(attempt, null)
-                : answer.Message is Needs needs ? await HandBackAsync(attempt, needs)
-                : answer.Message is Rest rest ? await RestAsync(attempt, rest, progress.Suspended(rest.Note))
-                : await AnswerAsync(attempt, answer);
+            outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
         }
         catch (Exception exception)
         {
@@ -114,6 +109,17 @@ internal sealed class AttemptRunner(
         }
     }
 
+    /// <summary>Stores the outcome in the claim, and returns its name for metrics and logs.</summary>
+    private Task<string> SettleAsync(Attempt attempt, AttemptOutcome outcome, ProgressReports progress) =>
+        outcome switch
+        {
+            AttemptOutcome.Reply reply => AnswerAsync(attempt, reply.Answer),
+            AttemptOutcome.Suspend { Wait: Wait.CompatibleWorker needs } => HandBackAsync(attempt, needs),
+            AttemptOutcome.Suspend suspend => SuspendAsync(attempt, suspend.Wait, progress),
+            AttemptOutcome.Release => HandBackAsync(attempt, null),
+            _ => Task.FromResult(Fenced(attempt)),
+        };
+
     private void LeaveSuspects(StepClaim claim)
     {
         if (claim.Alone)
@@ -122,7 +128,7 @@ internal sealed class AttemptRunner(
         }
     }
 
-    private async Task<(StepAnswer? Answer, Task AgentEnds)> CarryOutAsync(Attempt attempt, ProgressReports progress)
+    private async Task<(AttemptOutcome Outcome, Task AgentEnds)> CarryOutAsync(Attempt attempt, ProgressReports progress)
     {
         var (agent, claim) = (attempt.Agent, attempt.Claim);
         if (claim.Crashes > options.MaxCrashes)
@@ -132,12 +138,12 @@ internal sealed class AttemptRunner(
                 ReasonCode.NonRetryable,
                 $"{claim.Crashes} workers were lost while executing this attempt. The attempt may be crashing them."
             );
-            return (StepExecutor.Fail(logger, agent, claim.Order, verdict, null), Task.CompletedTask);
+            return (Failed(verdict), Task.CompletedTask);
         }
 
         if (claim.CancelRequested)
         {
-            return (StepExecutor.Fail(logger, agent, claim.Order, StepExecutor.Cancelled, null), Task.CompletedTask);
+            return (Failed(StepExecutor.Cancelled), Task.CompletedTask);
         }
 
         var limit = StepExecutor.Limit(claim.Order, claim.Envelope, claim.ClaimedAt);
@@ -172,21 +178,19 @@ internal sealed class AttemptRunner(
         }
 
         logger.AgentIgnoresToken(agent.Type, claim.Order.StepId, claim.Order.RunId, attempt.Cause);
-        var answer = attempt.Cause switch
+        var outcome = attempt.Cause switch
         {
             StopCause.CancelRequested => Stopped(StepExecutor.Cancelled with { Detail = Deaf }),
             StopCause.TimedOut => Stopped(StepExecutor.TimedOut with { Detail = Deaf }),
-            StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(
-                claim.Order,
-                signal,
-                attempt.Cause,
-                claim.ClaimedAt
-            ) ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
-            _ => null,
+            StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(claim.Order, signal, attempt.Cause)
+                ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
+            _ => new AttemptOutcome.Release(),
         };
-        return (answer, execution);
+        return (outcome, execution);
 
-        StepAnswer Stopped(Verdict verdict) => StepExecutor.Fail(logger, agent, claim.Order, StepExecutor.Doubtful(verdict, session), null);
+        AttemptOutcome Stopped(Verdict verdict) => Failed(StepExecutor.Doubtful(verdict, session));
+
+        AttemptOutcome Failed(Verdict verdict) => new AttemptOutcome.Reply(StepExecutor.Fail(logger, agent, claim.Order, verdict, null));
     }
 
     private static async Task StopIfSuspensionIsIgnoredAsync(Attempt attempt, EffectSession session)
@@ -258,7 +262,7 @@ internal sealed class AttemptRunner(
     }
 
     /// <summary>For anyone, or for those who can do what this worker cannot.</summary>
-    private async Task<string> HandBackAsync(Attempt attempt, Needs? needs)
+    private async Task<string> HandBackAsync(Attempt attempt, Wait.CompatibleWorker? needs)
     {
         var order = attempt.Claim.Order;
         try
@@ -282,23 +286,25 @@ internal sealed class AttemptRunner(
         return "handed-back";
     }
 
-    /// <summary>For anyone, when the time has come. What it waits for is shown at the step.</summary>
-    private async Task<string> RestAsync(Attempt attempt, Rest rest, ProgressReport report)
+    /// <summary>Releases the claim until the wait ends, and tells the run what the step waits for.</summary>
+    private async Task<string> SuspendAsync(Attempt attempt, Wait wait, ProgressReports progress)
     {
-        var (claim, step) = (attempt.Claim, attempt.Claim.Order);
-        // The agent may have gone on for long after it was refused.
-        var until = rest.HeldBy is { } stop && !stops.IsInForce(stop.Id) ? DateTimeOffset.MinValue : rest.Until;
+        var (claim, step, stop) = (attempt.Claim, attempt.Claim.Order, (wait as Wait.Paused)?.Stop);
+        var note = Text.Bounded(wait.Note, 500);
+        var report = progress.Suspended(note);
+        // The agent may have gone on for long after the stop refused its call.
+        var until = stop is not null && !stops.IsInForce(stop.Id) ? DateTimeOffset.MinValue : wait.Latest(claim.ClaimedAt);
         try
         {
             await using var work = units.Create();
-            claims.Rest(work, claim, until - (claim.ClaimedAt + time.GetElapsedTime(claim.AskedAt)), rest.HeldBy?.Covers);
+            claims.Rest(work, claim, until - (claim.ClaimedAt + time.GetElapsedTime(claim.AskedAt)), stop?.Covers);
             if (step is not VoteOrder)
             {
                 work.Send(MessageOf(attempt, report));
             }
 
             await work.CommitAsync(CancellationToken.None);
-            logger.Resting(attempt.Agent.Type, step.StepId, step.RunId, rest.Note);
+            logger.Resting(attempt.Agent.Type, step.StepId, step.RunId, note);
         }
         catch (GuardFailedException)
         {

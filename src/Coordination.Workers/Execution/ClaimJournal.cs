@@ -124,12 +124,12 @@ internal sealed class ClaimJournal(
         // The commit would be refused, too, and others with it that are in its group.
         if (intent is not null && stops.Stops.Count > 0 && stops.Holding(Claim.Places + intent.CallPlaces) is { } known)
         {
-            throw new StepHeld(known);
+            throw SuspendSignal.ForStop(known);
         }
 
         if (intent is not null && StopPlaces.IsModelCall(intent.Tool) && await HoldingByAnswerNameAsync(intent) is { } byName)
         {
-            throw new StepHeld(byName);
+            throw SuspendSignal.ForStop(byName);
         }
 
         if (records.Any(IsHeavy))
@@ -150,7 +150,7 @@ internal sealed class ClaimJournal(
                 switch (guard.Guard)
                 {
                     case JournalStore.Fenced when intent is not null && await CertainlyAsync(() => HoldingAsync(intent)) is { } stop:
-                        throw new StepHeld(stop);
+                        throw SuspendSignal.ForStop(stop);
                     case JournalStore.Fenced when await CertainlyAsync(() => journal.IsCancelledAsync(Claim, CancellationToken.None)):
                         attempt.Stop(StopCause.CancelRequested);
                         throw new OperationCanceledException("The step was cancelled, so this attempt must stop.", guard, attempt.Stopped);
@@ -198,7 +198,7 @@ internal sealed class ClaimJournal(
         await CertainlyAsync(() => stops.GetAsync(CancellationToken.None).AsTask());
         if (stops.Holding("\n" + intent.CallPlaces) is { } stop)
         {
-            throw new StepHeld(stop);
+            throw SuspendSignal.ForStop(stop);
         }
     }
 

@@ -7,7 +7,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>How an attempt ended: the message that says so (or what it needs of another worker, or when it goes on), and a word for metrics and logs.</summary>
+/// <summary>A message of a worker about an attempt, and the name of its outcome for metrics and logs.</summary>
 internal sealed record StepAnswer(object Message, string Outcome)
 {
     /// <summary>Larger outputs travel beside their message.</summary>
@@ -122,12 +122,6 @@ internal sealed record StepAnswer(object Message, string Outcome)
             },
             verdict.Class
         );
-
-    /// <summary>None: another worker has to do it.</summary>
-    public static StepAnswer LeftTo(Needs needs) => new(needs, "left to another");
-
-    /// <summary>None yet: the attempt goes on later.</summary>
-    public static StepAnswer Rests(Rest rest) => new(rest, "resting");
 
     /// <summary>None yet: the attempt says how far it is.</summary>
     public static StepAnswer Progress(StepOrder order, ProgressReport report) =>

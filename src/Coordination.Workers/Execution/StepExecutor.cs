@@ -15,8 +15,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     /// <param name="effects">Its effects; null for an inline agent, which has none.</param>
     /// <param name="cause">Why <paramref name="stop"/> fired.</param>
     /// <param name="stop">Asks the agent to stop.</param>
-    /// <returns>The answer; null when there must be none (lease lost, shutdown).</returns>
-    public async Task<StepAnswer?> ExecuteAsync(
+    public async Task<AttemptOutcome> ExecuteAsync(
         AgentRegistration agent,
         StepOrder order,
         Envelope envelope,
@@ -29,13 +28,13 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     {
         if (Needs.Of(order, agent) is { } needs)
         {
-            return StepAnswer.LeftTo(needs);
+            return new AttemptOutcome.Suspend(needs);
         }
 
         var (logger, step) = (loggers.CreateLogger($"Coordination.Agents.{agent.Type}"), order as CarryOutOrder);
         if (Refusal(agent, order, envelope, now) is { } refusal)
         {
-            return Fail(logger, agent, order, refusal, null);
+            return new AttemptOutcome.Reply(Fail(logger, agent, order, refusal, null));
         }
 
         // A vote belongs to no step of a run.
@@ -68,54 +67,47 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             }
 
             await using var scope = scopes.CreateAsyncScope();
-            return await FollowAsync(agent, order, context, effects, scope.ServiceProvider, stop);
+            return new AttemptOutcome.Reply(await FollowAsync(agent, order, context, effects, scope.ServiceProvider, stop));
         }
-        catch (OtherDefinitionException other)
-        {
-            return StepAnswer.LeftTo(new Needs(null, other.Definition));
-        }
-        catch (Exception signal) when (Suspended(order, signal, cause(), now) is { } suspended)
+        catch (Exception signal) when (Suspended(order, signal, cause()) is { } suspended)
         {
             return suspended;
         }
         catch (Exception exception)
         {
-            if (cause() == StopCause.None && effects?.RestAfter(exception, agent.Options) is { } rest)
-            {
-                return StepAnswer.Rests(rest);
-            }
-
             return cause() switch
             {
-                StopCause.LeaseLost or StopCause.Shutdown => null,
-                StopCause.CancelRequested => Fail(logger, agent, order, Doubtful(Cancelled, effects), null),
-                StopCause.TimedOut => Fail(logger, agent, order, Doubtful(TimedOut, effects), null),
-                _ => Fail(
-                    logger,
-                    agent,
-                    order,
-                    Doubtful(FailureClassifier.Classify(exception, agent.Options), effects) with
-                    {
-                        Unread =
-                            step is not null
-                            && BodyContract.Planned(step.Contract) is null
-                            && exception is PermanentFailure { IsUnread: true }
-                                ? agent.Contract
-                                : null,
-                    },
-                    exception
-                ),
+                StopCause.LeaseLost => new AttemptOutcome.Fenced(),
+                StopCause.Shutdown => new AttemptOutcome.Release(),
+                StopCause.CancelRequested => Failed(Cancelled, null),
+                StopCause.TimedOut => Failed(TimedOut, null),
+                StopCause.None when effects?.BackoffAfter(exception, agent.Options) is { } backoff => new AttemptOutcome.Suspend(backoff),
+                _ => Failed(Classify(exception), exception),
             };
         }
+
+        AttemptOutcome Failed(Verdict verdict, Exception? error) =>
+            new AttemptOutcome.Reply(Fail(logger, agent, order, Doubtful(verdict, effects), error));
+
+        // If the plan names no contract and this agent cannot read the input, the run tries a worker of another contract.
+        Verdict Classify(Exception error) =>
+            FailureClassifier.Classify(error, agent.Options) with
+            {
+                Unread =
+                    step is not null && BodyContract.Planned(step.Contract) is null && error is PermanentFailure { IsUnread: true }
+                        ? agent.Contract
+                        : null,
+            };
     }
 
     /// <summary>How a signal suspends the attempt; null if it does not, for example because a vote cannot ask a question.</summary>
-    public static StepAnswer? Suspended(StepOrder order, Exception signal, StopCause cause, DateTimeOffset now) =>
+    public static AttemptOutcome? Suspended(StepOrder order, Exception signal, StopCause cause) =>
         (signal, cause) switch
         {
-            (InputRequiredException question, _) when order is CarryOutOrder => StepAnswer.Asks(order, question),
-            (RunsAwaited waiting, StopCause.None or StopCause.Suspended) => StepAnswer.Rests(waiting.From(now)),
-            (StepHeld held, StopCause.None or StopCause.Suspended) => StepAnswer.Rests(held.From(now)),
+            (InputRequiredException question, _) when order is CarryOutOrder => new AttemptOutcome.Reply(StepAnswer.Asks(order, question)),
+            // A worker that cannot read the journal must not answer for the step, even if the attempt was stopped meanwhile.
+            (SuspendSignal { Wait: Wait.CompatibleWorker needs }, _) => new AttemptOutcome.Suspend(needs),
+            (SuspendSignal suspended, StopCause.None or StopCause.Suspended) => new AttemptOutcome.Suspend(suspended.Wait),
             _ => null,
         };
 

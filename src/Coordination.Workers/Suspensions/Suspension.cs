@@ -45,14 +45,17 @@ internal sealed class Suspension(TimeProvider time)
                 signals.RemoveAll(HasLapsed);
                 return (signals.Find(IsDoubt) ?? signals.FirstOrDefault()) switch
                 {
-                    RunsAwaited => new RunsAwaited([
-                        .. signals.OfType<RunsAwaited>().SelectMany(runs => runs.Names).Distinct().Order(StringComparer.Ordinal),
-                    ]),
+                    SuspendSignal { Wait: Wait.ChildRuns } => new SuspendSignal(
+                        new Wait.ChildRuns([.. AwaitedRuns.Distinct().Order(StringComparer.Ordinal)])
+                    ),
                     var other => other,
                 };
             }
         }
     }
+
+    private IEnumerable<string> AwaitedRuns =>
+        signals.OfType<SuspendSignal>().Select(signal => signal.Wait).OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names);
 
     /// <summary>Whether the calling code may no longer start anything.</summary>
     public bool BlocksCaller => EffectScope.Current is not { MustFinish: true } && Signal is not null;
@@ -64,7 +67,7 @@ internal sealed class Suspension(TimeProvider time)
         lock (gate)
         {
             // The agent has returned without this child run, for example the loser of Task.WhenAny.
-            if (agentReturned && signal is RunsAwaited && EffectScope.Current is null)
+            if (agentReturned && signal is SuspendSignal { Wait: Wait.ChildRuns } && EffectScope.Current is null)
             {
                 return signal;
             }

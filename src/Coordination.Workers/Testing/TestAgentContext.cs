@@ -145,7 +145,7 @@ public sealed class TestAgentContext : AgentContext
         if (!Runs.TryGetValue(name, out var end))
         {
             await Suspension.IdleAsync(WaitInPlace, cancellationToken);
-            throw Suspension.Raise(new RunsAwaited([name]));
+            throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 
         Suspension.Activity.ChildRunEnded();
@@ -169,7 +169,7 @@ public sealed class TestAgentContext : AgentContext
     /// <summary>The calls that <see cref="Stops"/> have held up, for example <c>refund@1</c>; <c>model@1</c> for a model.</summary>
     public IReadOnlyList<string> Held => held;
 
-    private StepHeld? Holding(JournalRecord intent)
+    private SuspendSignal? Holding(JournalRecord intent)
     {
         // Only a stop of its tool holds a read.
         var isRead = intent.Class == Words.Of(EffectClass.Pure) && !StopPlaces.IsModelCall(intent.Tool);
@@ -185,7 +185,7 @@ public sealed class TestAgentContext : AgentContext
             held.Add(intent.Tool!);
         }
 
-        return new StepHeld(
+        return SuspendSignal.ForStop(
             new FleetStop
             {
                 Id = Guid.CreateVersion7(),
@@ -245,8 +245,8 @@ public sealed class TestAgentContext : AgentContext
         signal switch
         {
             InputRequiredException question => !question.RefusesAnswer && Answers.ContainsKey(question.QuestionId),
-            RunsAwaited runs => runs.Names.Any(Runs.ContainsKey),
-            StepHeld held => !Stops.Any(stop => PlaceOf(stop) == held.Covers),
+            SuspendSignal { Wait: Wait.ChildRuns runs } => runs.Names.Any(Runs.ContainsKey),
+            SuspendSignal { Wait: Wait.Paused paused } => !Stops.Any(stop => PlaceOf(stop) == paused.Stop.Covers),
             _ => false,
         };
 

@@ -553,7 +553,7 @@ public abstract class ClaimContract : IAsyncLifetime
     {
         var node = await NodeAsync("a");
         var stop = await StoppedAsync(node, "everything");
-        node.Script.Execute = (_, _, _) => throw new StepHeld(stop);
+        node.Script.Execute = (_, _, _) => throw SuspendSignal.ForStop(stop);
         // Its process has not heard of the end.
         (await node.Get<StopStore>().EndAsync(stop.Id, "ada", Token)).ShouldBeTrue();
         var order = WorkerNode.Order("one");
@@ -570,7 +570,7 @@ public abstract class ClaimContract : IAsyncLifetime
         var node = await NodeAsync("a");
         var (claims, stops) = (node.Get<ClaimStore>(), node.Get<StopStore>());
         var (all, own) = (await StoppedAsync(node, "everything"), await StoppedAsync(node, "agent:worker"));
-        node.Script.Execute = (_, _, _) => throw new StepHeld(node.Script.Calls.Count == 1 ? all : own);
+        node.Script.Execute = (_, _, _) => throw SuspendSignal.ForStop(node.Script.Calls.Count == 1 ? all : own);
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
         await Until(async () => (await node.ClaimAsync(order.RunId)).Owner is null, "the step to rest");
