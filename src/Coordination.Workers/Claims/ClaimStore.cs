@@ -143,7 +143,9 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         work.Execute(
             Guarded(
                 claim,
-                $"owner = NULL, held = @held, expires_at = CASE WHEN cancel_requested OR wakes <> @wakes THEN {sql.Now} "
+                // This worker was compatible. If the needs stayed, every compatible worker would resume the step at its next poll.
+                "needs_contract = NULL, needs_definition = NULL, "
+                    + $"owner = NULL, held = @held, expires_at = CASE WHEN cancel_requested OR wakes <> @wakes THEN {sql.Now} "
                     // Its process had not heard yet that the stop is over: it looks again when it has.
                     + (heldAt is null ? "" : $"WHEN {StopStore.None(sql, "@place")} THEN {sql.NowPlus("@soon")} ")
                     + $"ELSE {sql.NowPlus("@pause")} END"

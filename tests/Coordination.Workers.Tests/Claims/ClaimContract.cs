@@ -587,6 +587,22 @@ public abstract class ClaimContract : IAsyncLifetime
         (await claims.ReleaseHeldAsync(10, Token)).ShouldBe(1);
     }
 
+    [Fact]
+    public async Task A_step_that_has_waited_for_a_compatible_worker_stays_suspended_afterwards()
+    {
+        var node = await NodeAsync("a");
+        var (order, claims) = (WorkerNode.Order("one"), node.Get<ClaimStore>());
+        node.Script.Execute = (_, _, _) => throw new SuspendSignal(new Wait.CompatibleWorker(null, node.Agent.Definition));
+        await node.DeliverAsync(order);
+        await Until(async () => (await node.ClaimAsync(order.RunId)).Owner is null, "the step to wait for a compatible worker");
+        node.Script.Execute = (_, _, _) => throw SuspendSignal.ForChildRun("child");
+
+        await Until(() => node.Get<ClaimRecovery>().RecoverOnceAsync(node.Agent, Token), "the step to be resumed");
+        await Until(async () => await node.ClaimAsync(order.RunId) is { Owner: null, Epoch: 2 }, "the step to wait for its child run");
+
+        (await claims.AvailableAsync([node.Agent], Token)).ShouldBeEmpty();
+    }
+
     private static async Task<FleetStop> StoppedAsync(WorkerNode node, string place)
     {
         var id = Guid.NewGuid();
