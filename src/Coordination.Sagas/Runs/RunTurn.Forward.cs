@@ -387,7 +387,7 @@ internal sealed partial class RunTurn
     {
         var failed = At(id);
         // The random part stays: all who were refused together would come back together otherwise.
-        var delay = Milliseconds(retryAfterMs ?? 0) + Backoff(policy, failed.Failures + 1);
+        var delay = Milliseconds(retryAfterMs ?? 0) + RetryDelay(policy, failed.Failures + 1);
         Wait(id, wait, delay, failed.Failures + 1, reason, detail, incidentId);
     }
 
@@ -414,7 +414,7 @@ internal sealed partial class RunTurn
         );
     }
 
-    private TimeSpan Backoff(RetryPolicy policy, int failures)
+    private TimeSpan RetryDelay(RetryPolicy policy, int failures)
     {
         var standard = context.Limits.DefaultRetry;
         var first = policy.BaseDelayMs ?? standard.BaseDelayMs ?? 200;
