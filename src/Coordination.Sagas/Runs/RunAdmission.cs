@@ -1,0 +1,133 @@
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+
+namespace Coordination.Sagas.Runs;
+
+/// <summary>What becomes of the submission of a run that is not stored yet.</summary>
+internal abstract record Admission
+{
+    private Admission() { }
+
+    internal sealed record Start(ParentRun? Parent) : Admission;
+
+    /// <summary>An unfinished run has the same business scope, and the submitter shares its result.</summary>
+    internal sealed record Join(Guid RunId) : Admission;
+
+    /// <summary>The submission is delivered again after the delay.</summary>
+    internal sealed record Defer(TimeSpan Delay) : Admission;
+
+    internal sealed record Reject(List<Problem> Problems) : Admission;
+}
+
+/// <summary>Checks a submission's sender, plan, tenant, run tree and business scope. It writes nothing.</summary>
+internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams teams, DatabaseClock clock)
+{
+    // The submission, the command and the reply each use one hop, and a message that arrives with none left is refused.
+    private const int MinimumHops = 3;
+
+    private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
+    private static readonly Admission.Defer ForAnnouncement = new(TimeSpan.FromMilliseconds(300));
+    private static readonly Admission.Defer ForEndOfScope = new(TimeSpan.FromSeconds(1));
+
+    /// <exception cref="MessageRefusedException">A team names another team's step as the parent.</exception>
+    public async ValueTask<Admission> CheckAsync(SubmitRun submission, RunDelivery delivery)
+    {
+        var (work, cause, team, token) = delivery;
+        var known = await store.KnownAgentsAsync(work, submission.Plan, token);
+        var parent = await ParentAsync(submission, delivery);
+        var problems = Problems(submission, cause, known);
+        var isPlanInvalid = problems.Count > 0;
+        if (!isPlanInvalid)
+            problems.AddRange(await OfOtherTenantsAsync(submission.Plan, cause.Tenant, token));
+        if (
+            parent is not null
+            && RunTree.Refusal(submission, parent, await BoundAsync(work, submission.Parent!, parent, token)) is { } problem
+        )
+            problems.Add(problem);
+        if (isPlanInvalid && await MayBeAnnouncedAsync(submission, cause, known, work, token))
+            return ForAnnouncement;
+        if (problems.Count > 0)
+            return new Admission.Reject(problems);
+
+        var holder = submission.BusinessScope is { } scope
+            ? await store.RunOfScopeAsync(work, cause.Tenant, submission.Requester, scope, token)
+            : null;
+        return holder switch
+        {
+            null => new Admission.Start(parent),
+            // Joining a run that is being cancelled or compensated would only share its failure.
+            { IsEnding: true } => ForEndOfScope,
+            { } other when team is not null && Watchers.JoinRefusal(team, other.WatchedBy) is { } conflict => new Admission.Reject([
+                conflict,
+            ]),
+            { } other => new Admission.Join(other.RunId),
+        };
+    }
+
+    private async ValueTask<ParentRun?> ParentAsync(SubmitRun submission, RunDelivery delivery)
+    {
+        if (submission.Parent is not { } asked)
+            return null;
+        var parent = await store.ParentAsync(delivery.Work, asked, delivery.Cause.Tenant, delivery.Token);
+        return delivery.Team is { } team && parent is not null && !team.Types.Contains(parent.AgentType ?? "", StringComparer.Ordinal)
+            ? throw new MessageRefusedException(
+                ReasonCode.SenderMismatch,
+                $"Step '{asked.StepId}' of run {asked.RunId} does not belong to team '{team.Name}'."
+            )
+            : parent;
+    }
+
+    /// <summary>The limits of the run tree. Those of its first plan and of the agent type are read only once the tree has reached the host's limits.</summary>
+    private async ValueTask<CallBound> BoundAsync(IUnitOfWork work, RunParent asked, ParentRun parent, CancellationToken cancellationToken)
+    {
+        var bound = CallBound.Of(limits);
+        return asked.Call is null || parent.MayCallMore || !bound.IsReachedBy(parent)
+            ? bound
+            : (await store.CallLimitsAsync(work, parent.Root, parent.AgentType, cancellationToken)).Aggregate(
+                bound,
+                (most, said) => most.Or(said, limits)
+            );
+    }
+
+    /// <summary>An agent that starts together with the submitter announces itself a moment later, so an unknown type is rejected only after a few seconds.</summary>
+    private async ValueTask<bool> MayBeAnnouncedAsync(
+        SubmitRun submission,
+        Envelope cause,
+        KnownAgents known,
+        IUnitOfWork work,
+        CancellationToken cancellationToken
+    ) =>
+        Problems(submission, cause, known.AndThoseOf(submission.Plan)).Count == 0
+        && (await clock.NowWithinAsync(work, cancellationToken) - cause.SentAt).Duration() < UntilAnnounced;
+
+    /// <summary>An agent reads its commands, so it gets no work of a tenant other than its team's.</summary>
+    private async ValueTask<IEnumerable<Problem>> OfOtherTenantsAsync(RunPlan plan, string tenant, CancellationToken cancellationToken) =>
+        Team.OfOtherTenants(tenant, KnownAgents.Named(plan), (await teams.GetAsync(cancellationToken)).Values)
+            .Select(type => new Problem
+            {
+                Code = ReasonCode.AdmissionDenied,
+                Path = "plan.steps",
+                Message = $"'{type}' does not work for tenant '{tenant}'.",
+            });
+
+    private List<Problem> Problems(SubmitRun submission, Envelope cause, KnownAgents known)
+    {
+        var problems = PlanCheck.Check(submission.Plan, known.Types, limits).ToList();
+        if (problems.Count == 0)
+            problems.AddRange([.. known.Unspoken(submission.Plan), .. known.NotUndone(submission.Plan)]);
+        if (cause.HopsLeft < MinimumHops)
+        {
+            problems.Add(
+                new Problem
+                {
+                    Code = ReasonCode.Expired,
+                    Path = "headers." + EnvelopeHeaders.Hops,
+                    Message =
+                        $"{cause.HopsLeft} hops are left; a run needs {MinimumHops}: one for the command, one for the result, and one spare.",
+                }
+            );
+        }
+        return problems;
+    }
+}
