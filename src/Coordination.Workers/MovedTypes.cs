@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// What programs compiled against the first release look for here.
+// Programs compiled against the first release expect these types in this assembly.
 #pragma warning disable RS0041 // Members the compiler makes for records have no annotations.
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.BallotClient))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.BallotInfo))]

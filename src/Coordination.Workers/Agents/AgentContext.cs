@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>What an agent knows about the attempt it carries out. In tests use <see cref="TestAgentContext"/>.</summary>
+/// <summary>Describes the attempt that an agent executes, and gives it effects, models and child runs. In tests use <see cref="TestAgentContext"/>.</summary>
 public abstract partial class AgentContext
 {
     private protected AgentContext() { }
@@ -16,43 +16,40 @@ public abstract partial class AgentContext
     /// <summary>The step's id in the plan.</summary>
     public required string StepId { get; init; }
 
-    /// <summary>Which try of the step this is, from 1.</summary>
+    /// <summary>The attempt's number, counted from 1.</summary>
     public required int Attempt { get; init; }
 
     /// <summary>The name the agent is registered under.</summary>
     public required string AgentType { get; init; }
 
-    /// <summary>Whose work it is; <c>default</c> where there is only one tenant.</summary>
+    /// <summary>The tenant that the run belongs to; <c>default</c> if there is only one.</summary>
     public required string Tenant { get; init; }
 
-    /// <summary>When this attempt runs out of time, by the database clock; null without a limit.</summary>
+    /// <summary>When this attempt times out, by the database clock; null if it has no limit.</summary>
     public DateTimeOffset? Deadline { get; init; }
 
-    /// <summary>Carries run, step and attempt as scope.</summary>
+    /// <summary>A logger whose scope carries the run, step and attempt.</summary>
     public required ILogger Logger { get; init; }
 
     /// <summary>Answers to the step's questions, by question id.</summary>
     public IReadOnlyDictionary<string, JsonElement> Answers { get; init; } = NoAnswers;
 
-    /// <summary>
-    /// The decision of the ballot the plan put before this step; null where it put none. Hand it to the effect it allows, whose arguments must be the step's input.
-    /// </summary>
+    /// <summary>The decision of the ballot that the plan holds before this step; null if there is none. Pass it to the effect that it allows, whose arguments must be the
+    /// step's input.</summary>
     public DecisionToken? Decision { get; init; }
 
-    /// <summary>
-    /// The idempotency key of one outside action of this step: the same in every attempt and after every resume, in any process.
-    /// </summary>
-    /// <param name="tool">What is done, for example <c>refund</c>.</param>
+    /// <summary>Returns the idempotency key of one external side effect of this step. It is the same in every attempt, after every resume and in every process.</summary>
+    /// <param name="tool">The name of the action, for example <c>refund</c>.</param>
     /// <param name="scope">
-    /// What tells several uses of the tool within the step apart: order id, amount in cents. Only facts; free text a model words anew each time
-    /// would make a new key.
+    /// The values that distinguish several uses of the tool within the step, such as an order id and an amount in cents. Do not pass free text from a
+    /// model: it changes between calls and would produce a new key.
     /// </param>
     /// <returns>52 characters of <c>A-Z 2-7</c>.</returns>
     public string EffectKey(string tool, params ReadOnlySpan<string> scope) => Workers.EffectKey.Of(Tenant, RunId, StepId, tool, scope);
 
     /// <summary>
-    /// Tells the run how far the work is, for people to see. An attempt sends at most one report a second. Of the reports in between it sends the
-    /// newest, when the second is over or before the attempt ends.
+    /// Reports the step's progress for people to see. An attempt sends at most one report per second. Of the reports in between it sends the newest,
+    /// when the second is over or before the attempt ends.
     /// </summary>
     /// <param name="percent">0 to 100; null when unknown.</param>
     /// <param name="note">Up to 500 characters; longer ones are cut.</param>
@@ -69,7 +66,7 @@ public abstract partial class AgentContext
     /// <typeparamref name="T"/> is refused, and the question stays open.
     /// </summary>
     /// <param name="questionId">
-    /// Names the question within the step, 1 to 100 characters. A later use of the id in the same attempt with another text is a new question, <c>id#2</c>.
+    /// Names the question within the step, 1 to 100 characters. Reusing the id with another text in the same attempt asks a new question, <c>id#2</c>.
     /// </param>
     /// <param name="question">For a person or agent to read, 1 to 32,000 characters.</param>
     /// <param name="openFor">How long the question stays open; null: until the run's deadline.</param>
@@ -99,24 +96,24 @@ public abstract partial class AgentContext
     }
 
     /// <summary>
-    /// Takes an outside action, once: whatever crashes, is retried or asked for again, the effect is made as often as its class allows and its first result is
-    /// returned every time. The intent is stored before the call and the outcome after it.
+    /// Performs an external side effect durably. Across crashes, retries and repeated requests, the call is repeated only as its class allows, and
+    /// its first result is returned every time. The journal records the intent before the call and the outcome after it.
     /// </summary>
-    /// <param name="tool">What is done; one use of it per step. With a <see cref="EffectTool"/> there may be several, told apart by its scope.</param>
-    /// <param name="effectClass">What may be done when its end is not known.</param>
-    /// <param name="args">What it is done with, as an object; the same effect asked for with other arguments is refused.</param>
-    /// <param name="call">Makes the call, with its idempotency key and the token that stops it together with the attempt: pass it to the target where the class is <see cref="EffectClass.Keyed"/>.</param>
-    /// <exception cref="EffectFailure">It did not succeed, after everything that may be tried.</exception>
-    /// <exception cref="InputRequiredException">Whether it happened is not known and a person has to say so. Let it pass.</exception>
+    /// <param name="tool">The action's name, for one effect per step. An <see cref="EffectTool"/> allows several, distinguished by its scope.</param>
+    /// <param name="effectClass">Determines how the worker recovers when a call's outcome is unknown.</param>
+    /// <param name="args">The arguments, as an object. Requesting the same effect with other arguments fails.</param>
+    /// <param name="call">Makes the call with the idempotency key and the attempt's token. A <see cref="EffectClass.Keyed"/> call must pass the key on.</param>
+    /// <exception cref="EffectFailure">The effect failed, and no further retry is allowed.</exception>
+    /// <exception cref="InputRequiredException">The effect is in doubt, and a person must resolve it. Let the exception propagate.</exception>
     public Task<T> Effect<T>(string tool, EffectClass effectClass, object? args, Func<string, CancellationToken, Task<T>> call) =>
         Effect(new EffectTool(tool, effectClass), args, call, probe: null);
 
     /// <inheritdoc cref="Effect{T}(string, EffectClass, object?, Func{string, CancellationToken, Task{T}})"/>
-    /// <param name="tool">What is done, declared once.</param>
-    /// <param name="args">What it is done with, as an object with the members the tool's scope names.</param>
+    /// <param name="tool">The declaration of the effect.</param>
+    /// <param name="args">The arguments, as an object that has the members named in the tool's scope.</param>
     /// <param name="call">Makes the call, with its idempotency key.</param>
     /// <param name="probe">Asks the target whether the effect with this key happened; needed for <see cref="EffectClass.Probed"/>.</param>
-    /// <param name="decision">The decision that allows it; needed for a tool with a <see cref="EffectTool.Tier"/>, used up by the first call. Without one that fits the effect is refused with ADMISSION_DENIED.</param>
+    /// <param name="decision">Required for a tool with a <see cref="EffectTool.Tier"/>; the first call consumes it. Without a matching one: ADMISSION_DENIED.</param>
     public Task<T> Effect<T>(
         EffectTool tool,
         object? args,
@@ -157,20 +154,18 @@ public abstract partial class AgentContext
         );
     }
 
-    /// <summary>
-    /// Reads something outside. Repeated freely when it fails; once it has succeeded, its answer is kept and later attempts of the step see the same one.
-    /// </summary>
-    /// <param name="name">What is read.</param>
-    /// <param name="args">Which; every different one is a read of its own.</param>
-    /// <param name="call">Reads.</param>
-    /// <exception cref="EffectFailure">It did not succeed, after everything that may be tried.</exception>
+    /// <summary>Makes a journaled call without side effects. It is retried if it fails. Once it has succeeded, later attempts of the step replay its result.</summary>
+    /// <param name="name">The name of the read.</param>
+    /// <param name="args">The arguments. Different arguments make a separate read.</param>
+    /// <param name="call">Makes the call.</param>
+    /// <exception cref="EffectFailure">The read failed, and no further retry is allowed.</exception>
     public Task<T> Read<T>(string name, object? args, Func<CancellationToken, Task<T>> call) =>
         Read(new EffectTool(name, EffectClass.Pure), args, call);
 
     /// <inheritdoc cref="Read{T}(string, object?, Func{CancellationToken, Task{T}})"/>
-    /// <param name="tool">What is read, and how often a call of it may fail (<see cref="EffectTool.MostCalls"/>) and how long it may take. Its class is <see cref="EffectClass.Pure"/>.</param>
-    /// <param name="args">Which; every different one is a read of its own.</param>
-    /// <param name="call">Reads.</param>
+    /// <param name="tool">The read's name, timeout and retry limit (<see cref="EffectTool.MostCalls"/>). Its class is taken to be <see cref="EffectClass.Pure"/>.</param>
+    /// <param name="args">The arguments. Different arguments make a separate read.</param>
+    /// <param name="call">Makes the call.</param>
     public Task<T> Read<T>(EffectTool tool, object? args, Func<CancellationToken, Task<T>> call)
     {
         ArgumentNullException.ThrowIfNull(tool);
@@ -183,31 +178,30 @@ public abstract partial class AgentContext
         );
     }
 
-    /// <summary>The time, the same one in every attempt of the step.</summary>
+    /// <summary>Returns the current time and records it, so that later attempts of the step replay the same value.</summary>
     public DateTimeOffset Now() => Session.Values.Now();
 
-    /// <summary>A new id, the same one in every attempt of the step.</summary>
+    /// <summary>Returns a new id and records it, so that later attempts of the step replay the same value.</summary>
     public Guid NewId() => Session.Values.NewId();
 
-    /// <summary>A random number from 0 up to 1, the same one in every attempt of the step.</summary>
+    /// <summary>Returns a random number from 0 up to 1 and records it, so that later attempts of the step replay the same value.</summary>
     public double NextRandom() => Session.Values.NextRandom();
 
-    /// <summary>
-    /// Saves a value, for example how far a long piece of work is: a later attempt of the step finds it by <see cref="Kept{T}"/>. The last one of a name counts.
-    /// </summary>
+    /// <summary>Saves a checkpoint, for example the position in a long task. Later attempts of the step read it with <see cref="Kept{T}"/>. The last value saved under a
+    /// name wins.</summary>
     /// <param name="name">Names the value within the step: 1 to 100 characters.</param>
     /// <param name="value">Up to 64 KB as JSON.</param>
     /// <exception cref="ArgumentException">The name or the value is too long.</exception>
     public Task KeepAsync<T>(string name, T value) => Session.Kept.KeepAsync(name, value);
 
-    /// <summary>What this step has kept under a name; <paramref name="otherwise"/> when it has kept nothing.</summary>
+    /// <summary>Returns the checkpoint that this step has saved under a name, or <paramref name="otherwise"/> if there is none.</summary>
     public T Kept<T>(string name, T otherwise) => Session.Kept.Find(name, otherwise);
 
     /// <summary>
-    /// Says that the step's result lacks something. Needed after a caught <see cref="EffectFailure"/>: a step that returns as if nothing were missing fails instead.
+    /// Declares that the step's result is incomplete. Call it after catching an <see cref="EffectFailure"/>: a step that returns without declaring what is missing fails.
     /// </summary>
-    /// <param name="what">For a person to read, up to 500 characters.</param>
-    /// <param name="failure">Why; null: every failure so far.</param>
+    /// <param name="what">What is missing, for a person to read; up to 500 characters.</param>
+    /// <param name="failure">The failure that caused it; null covers every failure so far.</param>
     public void Missing(string what, EffectFailure? failure = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(what);
@@ -216,15 +210,15 @@ public abstract partial class AgentContext
 
 #pragma warning disable RS0026 // The two overloads differ in their second parameter, which is required.
     /// <summary>
-    /// Calls a run and waits for its end, durably: the step gives its place back, uses up no attempt, and begins again from its first line when the run is over; then this call
-    /// returns at once. Several that are awaited together run side by side.
+    /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
+    /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
     /// </summary>
-    /// <param name="name">Names the run within the step, so that it is called once: 1 to 100 characters without spaces. The same name with another plan is refused.</param>
-    /// <param name="plan">What to do. It has no more time than this step's run, and is stopped with the step.</param>
-    /// <param name="cancellationToken">Stops waiting; the run goes on.</param>
-    /// <returns>The run, completed.</returns>
-    /// <exception cref="RunFailure">It ended in another way.</exception>
-    /// <exception cref="ArgumentException">The plan cannot run.</exception>
+    /// <param name="name">Identifies the child run within the step: 1 to 100 characters without spaces. Reusing a name with another plan fails.</param>
+    /// <param name="plan">The child run's plan. It ends by the parent's deadline, and is cancelled if the step fails or is cancelled.</param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <returns>The completed child run.</returns>
+    /// <exception cref="RunFailure">The child run did not complete.</exception>
+    /// <exception cref="ArgumentException">The plan or the name is invalid.</exception>
     public Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(plan);
@@ -242,7 +236,7 @@ public abstract partial class AgentContext
     /// </summary>
     /// <typeparam name="T">The output. Members that it does not declare are ignored.</typeparam>
     /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
-    /// <param name="agentType">The agent type that carries out the step. It is also the name of the plan and the id of the step.</param>
+    /// <param name="agentType">The agent type that executes the step. It is also the name of the plan and the id of the step.</param>
     /// <param name="input">The step's input, an object.</param>
     /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
     /// <exception cref="RunFailure">The child run did not complete.</exception>

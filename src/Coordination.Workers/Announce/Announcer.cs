@@ -21,7 +21,7 @@ internal sealed class Announcer(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stop.Token);
-        // The first one waits for the registry to exist; a heartbeat nobody listens to is dropped.
+        // The first announcement is mandatory, so it waits for the registry to exist. A heartbeat without a receiver is dropped.
         var first = true;
         var failures = 0;
         while (!either.IsCancellationRequested)
@@ -53,7 +53,7 @@ internal sealed class Announcer(
         }
     }
 
-    /// <summary>Whoever is not heard of for 90 s is taken for gone.</summary>
+    /// <summary>Capped, because a worker that is silent for 90 s is considered gone.</summary>
     private TimeSpan Interval => options.AnnounceInterval < MostSilence ? options.AnnounceInterval : MostSilence;
 
     private static readonly TimeSpan MostSilence = TimeSpan.FromSeconds(30);
@@ -79,7 +79,7 @@ internal sealed class Announcer(
                     agent.Options.Tools.Count == 0
                         ? null
                         : agent.Options.Tools.ToDictionary(tool => tool.Key, tool => Words.Of(tool.Value), StringComparer.Ordinal),
-                // Without limits of its own it says so: an earlier version may have had some.
+                // Empty limits are sent explicitly, because an earlier version of the agent may have announced some.
                 Calls = agent.Options.Calls ?? new CallLimits(),
             };
             work.Send(ContractOutgoing.To(Wire.RegistryEndpoint, message, envelope) with { Mandatory = mandatory });

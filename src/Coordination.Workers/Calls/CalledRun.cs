@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>The id of a run that a step calls: the same in every attempt, in any process.</summary>
+/// <summary>Derives the id of a child run, which is the same in every attempt and every process.</summary>
 internal static class CalledRun
 {
     public static Guid IdOf(StepCaller step, bool undoes, string name, bool allowed) =>

@@ -3,14 +3,14 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>The question whether a step may call more runs than its tree may have.</summary>
+/// <summary>The question whether a step may start child runs beyond the limit of its run tree.</summary>
 internal static class MoreRuns
 {
-    /// <summary>A person's word; null: nobody has said anything yet.</summary>
+    /// <summary>Returns the person's answer; null if there is none yet.</summary>
     public static bool? Said(IReadOnlyDictionary<string, JsonElement> answers) =>
         answers.TryGetValue(InputRequired.MoreRunsQuestion, out var said) ? said.ValueKind == JsonValueKind.True : null;
 
-    /// <param name="why">What the step goes beyond.</param>
+    /// <param name="why">The limit that the step exceeds.</param>
     public static InputRequiredException Question(string why) =>
         new(
             InputRequired.MoreRunsQuestion,

@@ -5,8 +5,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The child runs of a step. Each has its id from the step and its name, so that a step which begins again finds them. A child run that has not ended
-/// by the time the attempt is idle suspends it with <see cref="Wait.ChildRuns"/>, and the step resumes when one of its child runs ends.
+/// The child runs of a step. Each id derives from the step and the name, so that a resumed step finds them. A child run that has not ended by the
+/// time the attempt is idle suspends it with <see cref="Wait.ChildRuns"/>, and the step resumes when one of its child runs ends.
 /// </summary>
 internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
@@ -70,8 +70,8 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
         }
     }
 
-    /// <summary>Whether a person lets the step call more runs than its tree may have.</summary>
-    /// <exception cref="InputRequiredException">Nobody has said so yet.</exception>
+    /// <summary>Whether a person has approved child runs beyond the limit of the run tree.</summary>
+    /// <exception cref="InputRequiredException">There is no answer yet.</exception>
     private bool IsAllowed(RunInfo refused) => MoreRuns.Said(settings.Answers) ?? throw suspension.Raise(MoreRuns.Question(WhyOf(refused)));
 
     private static string WhyOf(RunInfo refused) =>
@@ -82,16 +82,16 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
             : refused.Reason ?? "";
 }
 
-/// <summary>What the runs a step calls depend on.</summary>
+/// <summary>The settings with which an attempt starts and awaits child runs.</summary>
 internal sealed record CallSettings
 {
-    /// <summary>The step is being undone: what it calls then is other work.</summary>
+    /// <summary>The step is being compensated, so its child runs get different ids.</summary>
     public required bool Undoes { get; init; }
 
-    /// <summary>The step may have called runs before.</summary>
+    /// <summary>The step may have started child runs before.</summary>
     public required bool MayHaveHistory { get; init; }
 
-    /// <summary>How long it may wait with its place and its memory.</summary>
+    /// <summary>How long the step may wait in its slot before it is suspended.</summary>
     public required Func<TimeSpan> InPlace { get; init; }
     public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }
 

@@ -1,20 +1,20 @@
 namespace Coordination.Workers;
 
-/// <summary>What a renewal says about one claim that is still ours.</summary>
+/// <summary>A claim that this worker still owns, as a lease renewal returns it.</summary>
 internal readonly record struct RenewedClaim(Guid Id, long Epoch, bool CancelRequested);
 
-/// <summary>A claim as a message about it finds it.</summary>
+/// <summary>The state of a claim when a message about it arrives.</summary>
 internal sealed record ClaimState(Guid Id, bool Open, string? Owner, long Epoch, bool Available);
 
-/// <summary>Which of the claims that nobody carries out.</summary>
+/// <summary>The kinds of claims that wait for a worker.</summary>
 internal enum Waiting
 {
-    /// <summary>Their lease has run out, or they never had one.</summary>
+    /// <summary>Their lease has expired, or they never had one.</summary>
     Free,
 
-    /// <summary>The same, and more than one worker has vanished with them.</summary>
+    /// <summary>Their lease has expired, and more than one worker was lost while executing them.</summary>
     Suspect,
 
-    /// <summary>Only some workers can take them.</summary>
+    /// <summary>They wait for a compatible worker.</summary>
     Aside,
 }

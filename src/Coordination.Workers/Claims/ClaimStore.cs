@@ -6,13 +6,13 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The table <c>step_claim</c>: who may carry out which attempt. The life of a row:
-/// 1. inserted with the inbox row of the message, owned by the receiver (epoch 1) or by nobody;
-/// 2. renewed while the agent runs; expires_at in the past means anyone may take it over with the next epoch;
-/// 3. closed together with the attempt's answer, by its owner and epoch only;
-/// 4. deleted when old.
-/// An attempt that waits for something outside has no owner until then.
-/// One that its worker cannot carry out (<see cref="Needs"/>) stands aside until one comes that can. All times are the database's.
+/// The table <c>step_claim</c>, which records which worker may execute which attempt. A row is:
+/// 1. inserted with the inbox row of the message, owned by the receiver (epoch 1) or without an owner;
+/// 2. renewed while the agent runs; once expires_at has passed, any worker may take it over with the next epoch;
+/// 3. closed together with the attempt's reply, only by its owner and epoch;
+/// 4. deleted after the retention period.
+/// A suspended attempt has no owner until it resumes. An attempt that its worker cannot execute (<see cref="Needs"/>) waits for a compatible worker.
+/// All times come from the database clock.
 /// </summary>
 internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identity, WorkerOptions options, TimeProvider time)
 {
@@ -24,7 +24,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
     private StatementParameter Owner => ("owner", identity.Owner, ColumnKind.Text);
     private StatementParameter Ttl => ("ttl", (long)options.LeaseTtl.TotalMilliseconds, ColumnKind.Int64);
 
-    /// <summary>The database clock and, if there is one, the claim of this attempt; opens the transaction in the same round trip.</summary>
+    /// <summary>Reads the database clock and the attempt's claim, if any, and opens the transaction in the same round trip.</summary>
     public async ValueTask<(DateTimeOffset Now, ClaimState? Claim)> LookAsync(
         IUnitOfWork work,
         Guid runId,
@@ -65,15 +65,15 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
     }
 
     /// <summary>
-    /// Adds a claim to the unit of work: ours with a lease, or available to anyone. Whether there was one already is known after the commit, which costs no look before it.
+    /// Adds a claim to the unit of work, either leased to this worker or available to any. A duplicate is detected after the commit, which saves a lookup before it.
     /// </summary>
     public InsertedRow Insert(IUnitOfWork work, StepClaim claim, bool owned) =>
         Insert(work, claim, owned ? Taken(claim) : Insert(claim, "'open', NULL, 0", sql.Now, null));
 
-    /// <summary>The statement that takes an attempt nobody has a claim of.</summary>
+    /// <summary>Builds the statement that claims an unclaimed attempt for this worker.</summary>
     internal Statement Taken(StepClaim claim) => Insert(claim, "'open', @owner, 1", sql.NowPlus("@ttl"), null, Owner, Ttl);
 
-    /// <summary>Adds a claim to the unit of work that only another worker can take.</summary>
+    /// <summary>Adds a claim to the unit of work that waits for a compatible worker.</summary>
     public InsertedRow InsertAside(IUnitOfWork work, StepClaim claim, Wait.CompatibleWorker needs) =>
         Insert(work, claim, Insert(claim, "'open', NULL, 0", sql.NowPlus("@aside"), needs.Contract, Aside));
 
@@ -86,7 +86,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
 
     private static StatementParameter Aside => ("aside", Needs.AsideMs, ColumnKind.Int64);
 
-    /// <summary>Remembers that an attempt must not start: a cancellation overtook its order, or it is over with this unit of work.</summary>
+    /// <summary>Records that an attempt must not start: a cancellation overtook its command, or this unit of work completes it.</summary>
     public void InsertDone(IUnitOfWork work, StepClaim claim) =>
         work.Execute(
             Insert(claim, "'done', NULL, 0", sql.Now, null) with
@@ -126,19 +126,19 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             ]
         );
 
-    /// <summary>Adds to the unit of work: the attempt is over. Fails the whole unit when the claim is not ours any more.</summary>
+    /// <summary>Closes the claim in the unit of work. The whole unit fails if this worker no longer owns the claim.</summary>
     public void Close(IUnitOfWork work, StepClaim claim) =>
-        // Nobody reads an order that was carried out; kept, it would be written once more with the row.
+        // An executed command is never read again. Clearing it avoids rewriting it with the row.
         work.Execute(Guarded(claim, $"state = 'done', expires_at = {sql.Now}, message = '{{}}', envelope = '{{}}'"));
 
-    /// <summary>Adds to the unit of work: the attempt is alive. Fails the whole unit when the claim is not ours any more.</summary>
+    /// <summary>Extends the lease in the unit of work. The whole unit fails if this worker no longer owns the claim.</summary>
     public void Extend(IUnitOfWork work, StepClaim claim) => work.Execute(Guarded(claim, $"expires_at = {sql.NowPlus("@ttl")}", Ttl));
 
-    /// <summary>Adds to the unit of work: nobody works on the attempt for so long, then anyone may; at once where it is to stop, or what it waits for has happened meanwhile. Fails the whole unit when the claim is not ours any more.</summary>
+    /// <summary>Suspends the claim in the unit of work; a cancelled or woken one is available at once. The unit fails if the claim was lost.</summary>
     /// <param name="work">The unit of work.</param>
     /// <param name="claim">The claim.</param>
-    /// <param name="pause">For how long.</param>
-    /// <param name="heldAt">The place whose stop holds it up; null: it waits for something else.</param>
+    /// <param name="pause">How long until any worker may resume the attempt.</param>
+    /// <param name="heldAt">The scope of the stop that pauses the attempt; null if it waits for something else.</param>
     public void Rest(IUnitOfWork work, StepClaim claim, TimeSpan pause, string? heldAt = null) =>
         work.Execute(
             Guarded(
@@ -146,10 +146,10 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
                 // This worker was compatible. If the needs stayed, every compatible worker would resume the step at its next poll.
                 "needs_contract = NULL, needs_definition = NULL, "
                     + $"owner = NULL, held = @held, expires_at = CASE WHEN cancel_requested OR wakes <> @wakes THEN {sql.Now} "
-                    // Its process had not heard yet that the stop is over: it looks again when it has.
+                    // The stop has ended, but this process did not know yet. Resume once the cached stops have been refreshed.
                     + (heldAt is null ? "" : $"WHEN {StopStore.None(sql, "@place")} THEN {sql.NowPlus("@soon")} ")
                     + $"ELSE {sql.NowPlus("@pause")} END"
-                    // Kept after the stop: the run reckons by it how long it has stood still.
+                    // The scopes stay after the stop ends, because the run computes its pause duration from them.
                     + (
                         heldAt is null
                             ? ""
@@ -176,7 +176,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             [("id", claim.Id, ColumnKind.Uuid), ("epoch", claim.Epoch, ColumnKind.Int64), Owner, .. more]
         )
         {
-            // What a claim is set to needs no more than the claim: the same words do for many.
+            // Without further parameters, one statement can update many claims in a batch.
             ForMany =
                 more.Length == 0
                     ? $$"""UPDATE {{table}} AS c SET {{set}} FROM {rows} WHERE c.id = r."id" AND c.epoch = r."epoch" AND c.owner = r."owner" AND c.state = 'open'"""
@@ -184,7 +184,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             MustAffect = "the claim was taken over (FENCED)",
         };
 
-    /// <summary>Adds to the unit of work: an attempt nobody carries out at the moment is over.</summary>
+    /// <summary>Closes as cancelled, in the unit of work, a claim that no worker is executing.</summary>
     public void CloseAvailable(IUnitOfWork work, ClaimState claim) =>
         work.Execute(
             new Statement(
@@ -197,7 +197,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             }
         );
 
-    /// <summary>Adds to the unit of work: whoever carries out the attempt shall stop.</summary>
+    /// <summary>Requests in the unit of work that the claim's owner cancels the attempt.</summary>
     public void RequestCancel(IUnitOfWork work, ClaimState claim) =>
         work.Execute(
             new Statement(
@@ -210,7 +210,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             }
         );
 
-    /// <summary>Which of the agents have claims that wait for somebody, in one statement.</summary>
+    /// <summary>Finds, in one statement, the agents that have claims waiting for a worker.</summary>
     public async Task<IReadOnlyCollection<AgentRegistration>> AvailableAsync(
         IReadOnlyList<AgentRegistration> agents,
         CancellationToken cancellationToken
@@ -234,7 +234,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         );
     }
 
-    /// <summary>How many claims wait for somebody like this agent, counted up to <paramref name="limit"/>.</summary>
+    /// <summary>Counts the waiting claims that this agent can take, up to <paramref name="limit"/>.</summary>
     public async Task<int> CountAvailableAsync(AgentRegistration agent, int limit, CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
@@ -255,8 +255,8 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
     }
 
     /// <summary>
-    /// Takes over up to <paramref name="limit"/> claims that wait: of those whose lease has run out the ones whose owner vanished for the second time or more often,
-    /// or the others; or those that stand aside for a worker like this one.
+    /// Takes over up to <paramref name="limit"/> waiting claims of one kind: expired claims that have lost an owner at least twice, other expired
+    /// claims, or claims that wait for a compatible worker such as this one.
     /// </summary>
     public async Task<IReadOnlyList<StepClaim>> TakeOverAsync(
         AgentRegistration agent,
@@ -301,8 +301,8 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
     }
 
     /// <summary>
-    /// Renews the leases of running attempts; what is missing from the answer is ours no more. Claims that a journal holds at this moment are renewed one by one: whoever
-    /// waits for one lock and holds no other is in nobody's way.
+    /// Renews the leases of running attempts. A claim that is missing from the result is lost. Claims that a journal append has locked are renewed
+    /// one by one: a transaction that waits for one lock and holds no other cannot block others.
     /// </summary>
     public async Task<IReadOnlyList<RenewedClaim>> RenewAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellationToken)
     {
@@ -337,7 +337,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         return renewed;
     }
 
-    /// <summary>Makes a claim of ours available to anyone; does nothing when it is not ours any more.</summary>
+    /// <summary>Releases a claim to any worker. Does nothing if this worker no longer owns it.</summary>
     public Task<int> HandBackAsync(StepClaim claim, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -349,7 +349,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             cancellationToken
         );
 
-    /// <summary>A claim that could not be renewed is nobody's from the end of its lease on; does nothing when somebody else has it.</summary>
+    /// <summary>Clears the owner of a claim that could not be renewed, but leaves its expiry. Does nothing after a takeover.</summary>
     public Task<int> DisownAsync(StepClaim claim, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -361,7 +361,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             cancellationToken
         );
 
-    /// <summary>Leaves a claim of ours to a worker that can carry it out; does nothing when it is not ours any more.</summary>
+    /// <summary>Releases a claim to a compatible worker. Does nothing if this worker no longer owns it.</summary>
     public Task<int> StandAsideAsync(StepClaim claim, Wait.CompatibleWorker needs, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -380,7 +380,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             cancellationToken
         );
 
-    /// <summary>Lets some of the steps go on that stops have held of which none is in force any more. Returns their number.</summary>
+    /// <summary>Resumes a batch of paused steps whose stops have all ended. Returns their number.</summary>
     public Task<int> ReleaseHeldAsync(int limit, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
@@ -394,7 +394,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
             cancellationToken
         );
 
-    /// <summary>The deadlines that runs have by now.</summary>
+    /// <summary>Reads the current deadlines of runs.</summary>
     public async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> DeadlinesAsync(Guid[] runs, CancellationToken cancellationToken)
     {
         try
@@ -415,7 +415,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         }
     }
 
-    /// <summary>Which of our attempts are not wanted any more.</summary>
+    /// <summary>Finds this worker's attempts whose cancellation was requested.</summary>
     public Task<IReadOnlyList<(Guid Id, long Epoch)>> CancelledAsync(CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement($"SELECT id, epoch FROM {table} WHERE state = 'open' AND cancel_requested AND owner = @owner", Owner),
@@ -439,7 +439,7 @@ internal sealed class ClaimStore(IUnitOfWorkFactory units, WorkerIdentity identi
         return rows[0] > 0;
     }
 
-    /// <summary>Embedded mode, at start: nobody else lives, so every open claim is available. Returns their number.</summary>
+    /// <summary>Makes every open claim available when an embedded worker starts, because no other process exists. Returns their number.</summary>
     public Task<int> ReleaseAllAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement($"UPDATE {table} SET expires_at = {sql.Now} WHERE state = 'open' AND (owner IS NULL OR owner <> @owner)", Owner),

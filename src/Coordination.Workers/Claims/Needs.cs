@@ -5,17 +5,17 @@ namespace Coordination.Workers;
 /// <summary>What a step needs of its worker, where not every worker of its agent type is compatible.</summary>
 internal static class Needs
 {
-    /// <summary>What an agent lacks for a step that has not begun; null when it lacks nothing.</summary>
+    /// <summary>Returns what the agent lacks for a step that has not started; null if it is compatible.</summary>
     public static Wait.CompatibleWorker? Of(StepOrder order, AgentRegistration agent) =>
         order is CarryOutOrder { Contract: { } contract }
         && !BodyContract.SpokenBy(agent.Contract).Contains(contract, StringComparer.Ordinal)
             ? new Wait.CompatibleWorker(contract, null)
             : null;
 
-    /// <summary>Old enough for nobody to take it for lost: who does not know of needs passes it over.</summary>
+    /// <summary>An expiry so distant that the claim never looks abandoned, so workers that do not know about needs skip it.</summary>
     public const long AsideMs = 100L * 366 * 24 * 60 * 60 * 1_000;
 
-    /// <summary>A condition on claims that stand aside: this agent can take them. Its parameters are <see cref="Parameters"/>.</summary>
+    /// <summary>The SQL condition for claims that wait for a compatible worker and match this agent. It takes <see cref="Parameters"/>.</summary>
     public static string Met(SqlDialect sql, string suffix = "") =>
         $"""
             owner IS NULL AND (needs_contract IS NOT NULL OR needs_definition IS NOT NULL)

@@ -5,39 +5,39 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>What the error of a call tells.</summary>
-/// <param name="Certain">The effect was certainly not done.</param>
+/// <summary>The classification of a call's error.</summary>
+/// <param name="Certain">The effect certainly did not happen.</param>
 /// <param name="Retryable">The same call may succeed later.</param>
 /// <param name="Code">One of <see cref="ReasonCode"/>.</param>
-/// <param name="Detail">Our words or the agent's own, never an exception's text.</param>
-/// <param name="RetryAfter">The target's wish; no call is made before.</param>
+/// <param name="Detail">Text from the library or the agent, never from an arbitrary exception.</param>
+/// <param name="RetryAfter">The minimum delay before the next call, as the target requested it.</param>
 internal readonly record struct CallVerdict(bool Certain, bool Retryable, string Code, string? Detail = null, TimeSpan? RetryAfter = null);
 
 /// <summary>
-/// The table of errors: which ones prove that nothing was done, and which may pass. It is cautious: what it does not know was perhaps done.
+/// Classifies errors: which ones prove that the effect did not happen, and which are retryable. After an unknown error it may have happened.
 /// <list type="table">
-/// <item><term><see cref="PermanentFailure"/> of the agent's code</term><description>not done, not again</description></item>
-/// <item><term><see cref="TransientFailure"/> of the agent's code</term><description>not done, again</description></item>
-/// <item><term>HTTP 4xx for an exhausted quota</term><description>not done, not again</description></item>
-/// <item><term>other HTTP 429</term><description>not done, again, not before <c>Retry-After</c></description></item>
-/// <item><term>HTTP 408, 425</term><description>425 not done, 408 perhaps done; again</description></item>
-/// <item><term>HTTP 409 of a call with a key</term><description>perhaps done, again: the target is still busy with the same key</description></item>
-/// <item><term>other HTTP 4xx</term><description>not done, not again</description></item>
-/// <item><term>HTTP 5xx</term><description>perhaps done, again</description></item>
-/// <item><term>name not found, connection refused, TLS refused</term><description>not done, again</description></item>
-/// <item><term>connection broken, timeout, cancelled</term><description>perhaps done, again</description></item>
-/// <item><term>an answer that cannot be read, a bug in the calling code</term><description>perhaps done, not again</description></item>
-/// <item><term>an SDK's exception</term><description>again by the status it carries, else by what it wraps; perhaps done, whatever it says</description></item>
-/// <item><term>several at once</term><description>not done only if none was, again only if each may pass</description></item>
-/// <item><term>anything else</term><description>perhaps done, not again</description></item>
+/// <item><term><see cref="PermanentFailure"/> of the agent's code</term><description>not done, no retry</description></item>
+/// <item><term><see cref="TransientFailure"/> of the agent's code</term><description>not done, retry</description></item>
+/// <item><term>HTTP 4xx for an exhausted quota</term><description>not done, no retry</description></item>
+/// <item><term>other HTTP 429</term><description>not done, retry, not before <c>Retry-After</c></description></item>
+/// <item><term>HTTP 408, 425</term><description>425 not done, 408 perhaps done; retry</description></item>
+/// <item><term>HTTP 409 of a call with a key</term><description>perhaps done, retry: the target is still busy with the same key</description></item>
+/// <item><term>other HTTP 4xx</term><description>not done, no retry</description></item>
+/// <item><term>HTTP 5xx</term><description>perhaps done, retry</description></item>
+/// <item><term>name not found, connection refused, TLS refused</term><description>not done, retry</description></item>
+/// <item><term>connection broken, timeout, cancelled</term><description>perhaps done, retry</description></item>
+/// <item><term>an unreadable response, a bug in the calling code</term><description>perhaps done, no retry</description></item>
+/// <item><term>an SDK's exception</term><description>retry by the status it carries, else by what it wraps; perhaps done, whatever it says</description></item>
+/// <item><term>several at once</term><description>not done only if none was, retry only if each is retryable</description></item>
+/// <item><term>anything else</term><description>perhaps done, no retry</description></item>
 /// </list>
 /// </summary>
 internal static class CallErrors
 {
-    /// <param name="error">What was thrown.</param>
-    /// <param name="retryAfter">What the target asked for.</param>
+    /// <param name="error">The exception that the call threw.</param>
+    /// <param name="retryAfter">The delay that the target requested.</param>
     /// <param name="status">The last failing HTTP status the call saw, for SDKs that throw exceptions of their own.</param>
-    /// <param name="isKeyed">The target knows the call by its key.</param>
+    /// <param name="isKeyed">The target deduplicates the call by its key.</param>
     public static CallVerdict Read(Exception error, TimeSpan? retryAfter, HttpStatusCode? status = null, bool isKeyed = false) =>
         error switch
         {
@@ -54,13 +54,13 @@ internal static class CallErrors
                 Text.Bounded(failure.Message, 500),
                 failure.RetryAfter ?? retryAfter
             ),
-            // It says how another effect ended, nothing about what this call did beside it.
+            // The failure describes a nested effect, and says nothing about what else this call did.
             EffectFailure nested => new(false, nested.Retryable, nested.Code, nested.Detail, nested.RetryAfter),
             AggregateException { InnerExceptions.Count: > 0 } several => Together([
                 .. SdkErrors.Each(several).Select(one => Read(one, retryAfter, status, isKeyed)),
             ]),
             HttpRequestException { StatusCode: { } answered } => Status(answered, retryAfter, isKeyed),
-            // What EffectHttpHandler says instead of another try.
+            // EffectHttpHandler throws this instead of resending a failed request.
             HttpRequestException { InnerException: HttpRequestException before } => Read(before, retryAfter, status, isKeyed),
             HttpRequestException http => Connection(http),
             SocketException socket => Socket(socket, "The connection"),
@@ -77,7 +77,7 @@ internal static class CallErrors
             {
                 Certain = (int)seen == 429,
             },
-            // It tells of the last try alone: one before, which the SDK made by itself, may have reached the target.
+            // The status describes only the last try. An earlier try by the SDK may have reached the target.
             _ when SdkErrors.StatusOf(error) is { } carried => Status(carried, retryAfter, isKeyed, ProviderErrors.CodeOf(error)) with
             {
                 Certain = false,
@@ -86,7 +86,7 @@ internal static class CallErrors
             _ => new(false, false, ReasonCode.NonRetryable, $"{error.GetType().Name} in the call."),
         };
 
-    /// <summary>An agent's own code, if it is one of the contracts'.</summary>
+    /// <summary>Returns the agent's reason code if the contracts define it, and otherwise the fallback.</summary>
     private static string Known(string? code, string otherwise) => code is not null && ReasonCode.All.Contains(code) ? code : otherwise;
 
     private static CallVerdict Together(IReadOnlyList<CallVerdict> each) =>

@@ -1,17 +1,15 @@
 namespace Coordination.Workers;
 
-/// <summary>The effects an agent has begun and that have not ended: whoever asks for one of them waits for its end.</summary>
+/// <summary>Tracks an agent's effects in flight. A second request for one of them waits until it ends.</summary>
 internal sealed class CallsUnderWay
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, Task<EffectState>> running = new(StringComparer.Ordinal);
 
-    /// <summary>The agent has ended: what it left running may begin nothing more.</summary>
+    /// <summary>The agent has returned, so tasks that it left running may start no more effects.</summary>
     private bool closed;
 
-    /// <summary>
-    /// Carries the effect out. Callers with the same key take turns in the order of their arrival, so that each is told what a replay would tell it.
-    /// </summary>
+    /// <summary>Executes the effect. Callers with the same key take turns in order of arrival, so that each gets the result that a replay would give it.</summary>
     public Task<EffectState> JoinAsync(EffectIntent intent, Func<Task<EffectState>> carryOut)
     {
         var mine = new TaskCompletionSource<EffectState>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -60,7 +58,7 @@ internal sealed class CallsUnderWay
         }
     }
 
-    /// <summary>Waits for effects the agent has not waited for: nothing of them may happen after the step's answer.</summary>
+    /// <summary>Waits for effects that the agent did not await, so that none of them happens after the step's reply.</summary>
     public async Task DrainAsync()
     {
         while (true)

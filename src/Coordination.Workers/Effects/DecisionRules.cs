@@ -1,13 +1,13 @@
 namespace Coordination.Workers;
 
 /// <summary>A ballot's decision, as the ballots' module stores it.</summary>
-/// <param name="Tenant">Whose it is.</param>
+/// <param name="Tenant">The tenant that the ballot belongs to.</param>
 /// <param name="Outcome">How the voting ended.</param>
-/// <param name="Option">What was decided; null: nothing may be done.</param>
+/// <param name="Option">The winning option; null if no action is allowed.</param>
 /// <param name="ArgumentsHash">SHA-256 of the option's arguments, canonical, in hex; null: it had none.</param>
 /// <param name="Tier">T0 to T3.</param>
 /// <param name="Policy">The policy's name.</param>
-/// <param name="RunId">The run whose step it was asked for; null: for none.</param>
+/// <param name="RunId">The run whose step the ballot was held for; null if there is none.</param>
 /// <param name="StepId">That step.</param>
 internal sealed record BallotDecision(
     string Tenant,
@@ -23,9 +23,9 @@ internal sealed record BallotDecision(
 /// <summary>The effect a decision was used for.</summary>
 internal sealed record DecisionUse(string EffectKey, Guid RunId, string StepId, DateTimeOffset UsedAt);
 
-/// <summary>Whether an effect may be made, as its decision stands.</summary>
-/// <param name="Refusal">Why not, with the cure; null: it may.</param>
-/// <param name="Redeems">It uses up the decision: the use is stored with the intent.</param>
+/// <summary>Whether a decision allows an effect.</summary>
+/// <param name="Refusal">Why the effect is refused, with the remedy; null if it is allowed.</param>
+/// <param name="Redeems">The effect consumes the decision; the use is stored with the intent.</param>
 internal readonly record struct Admission(string? Refusal, bool Redeems);
 
 /// <summary>Which effect a decision allows. Pure.</summary>
@@ -39,7 +39,7 @@ internal static class DecisionRules
         var token = intent.Decision!;
         if (string.Equals(use?.EffectKey, intent.Key, StringComparison.Ordinal))
         {
-            // The same effect, resumed or tried again.
+            // The same effect is being resumed or retried.
             return new Admission(null, Redeems: false);
         }
 

@@ -3,13 +3,13 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The table <c>decision_use</c>: one row per decision that was used, so that it cannot be used twice; written with the intent of the effect and never removed, because a
-/// decision without its use could be used again. And <c>ballot_decision</c>, which the ballots' module writes and which is only read here; a database without ballots
-/// has none.
+/// The table <c>decision_use</c> has one row per consumed decision, so that none is used twice. A row is written with the effect's intent and never
+/// deleted, because the decision could then be used again. This class also reads <c>ballot_decision</c>, which the ballots module writes and which a
+/// database without ballots does not have.
 /// </summary>
 internal sealed class DecisionStore(IUnitOfWorkFactory units)
 {
-    /// <summary>Rolls back an intent whose decision is used, or not there any more.</summary>
+    /// <summary>Rolls back an intent whose decision is consumed or no longer exists.</summary>
     public const string Refused = "the decision does not allow the effect";
 
     private readonly SqlDialect sql = units.Dialect;
@@ -58,8 +58,8 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
     }
 
     /// <summary>
-    /// Adds to the unit of work: the decision is used by this effect. The conditions are those of <see cref="DecisionRules"/>, so that nothing that happens between look and
-    /// commit is missed; of two effects at the same moment one waits for the other and is refused.
+    /// Consumes the decision for this effect in the unit of work. The statement repeats the conditions of <see cref="DecisionRules"/>, so that it
+    /// catches any change between the check and the commit. Of two concurrent effects, one waits for the other and is refused.
     /// </summary>
     public void Redeem(IUnitOfWork work, StepClaim claim, EffectIntent intent) =>
         work.Execute(
@@ -86,7 +86,7 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
             }
         );
 
-    /// <summary>Asked before the table is named in a statement: on PostgreSQL a statement about a missing table breaks everything beside it.</summary>
+    /// <summary>Checks that the table exists before it is queried: on PostgreSQL a statement on a missing table fails those sent with it.</summary>
     private async Task<bool> ExistsAsync(CancellationToken cancellationToken) =>
         exists =
             exists

@@ -13,14 +13,14 @@ internal sealed class EffectCalls(
     Suspension suspension
 )
 {
-    /// <summary>Bytes of arguments that the journal keeps.</summary>
+    /// <summary>The maximum size of arguments that the journal stores, in bytes.</summary>
     public const int MostArgs = 64 * 1024;
 
     private readonly DecisionGate decisions = new(journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
 
     /// <summary>
-    /// Everything that may refuse a call, in this order. What changes between a gate's look and the intent's commit fails the commit, and is told by the same gate.
+    /// The checks that may refuse a call, in order. A change between a gate's check and the intent's commit fails the commit, and the same gate reports it.
     /// </summary>
     private ICallGate[] Gates =>
         [
@@ -32,8 +32,8 @@ internal sealed class EffectCalls(
         ];
 
     /// <summary>
-    /// Returns when it is recorded how the call ended: the effect, if it succeeded. Null: it did not, or somebody else had written to it, and the ledger says what to do
-    /// next.
+    /// Makes the call and records its outcome. Returns the effect if it succeeded. Returns null if it did not, or if another writer had changed it;
+    /// the ledger then determines what to do next.
     /// </summary>
     /// <exception cref="EffectFailure">The call must not be made, or not now.</exception>
     public async Task<EffectState?> MakeAsync<T>(
@@ -155,7 +155,7 @@ internal sealed class EffectCalls(
     /// </summary>
     private async Task SuspendedAsync(EffectIntent intent, EffectScope scope, Exception signal, bool escaped)
     {
-        // An author who asks a person or starts a child run inside a call knows that it runs again. A stop or a doubt can hit any nested call.
+        // An author who asks a person or starts a child run inside a call knows that it runs again. A stop or an effect in doubt can suspend any nested call.
         var isAuthorsWait = signal is SuspendSignal { Wait: Wait.ChildRuns } or InputRequiredException { IsFromAgent: true };
         var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
         if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
@@ -185,7 +185,7 @@ internal sealed class EffectCalls(
     {
         using var timeout = new CancellationTokenSource(intent.Tool.Timeout, settings.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken, intent.Cancellation);
-        // Ends with this method: what is ambient flows down, never up.
+        // The scope ends with this method, because an async-local value never flows back to the caller.
         EffectScope.Current = scope;
         return await call(intent.Key, either.Token);
     }
@@ -211,7 +211,7 @@ internal sealed class EffectCalls(
             failures.Handled(nested);
         }
 
-        // A read that fails fast counts every refusal, also one that names a time.
+        // A read that fails fast counts every refusal as a failure, even one with Retry-After.
         var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
         var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
         if (status == EffectStatus.Unknown)
@@ -262,7 +262,7 @@ internal sealed class EffectCalls(
         }
     }
 
-    /// <summary>The token of our own that has ended the call. The attempt's timeout is none: then the target was too slow.</summary>
+    /// <summary>Returns the local token that interrupted the call. The attempt's timeout does not count: it means that the target was too slow.</summary>
     private CancellationToken? InterruptedBy(EffectIntent intent, CancellationToken stop) =>
         settings.StopCause() == StopCause.TimedOut ? null
         : stop.IsCancellationRequested ? stop

@@ -3,7 +3,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>Finds out what became of an effect when a plain call is not the way: asks the target, or a person.</summary>
+/// <summary>Resolves an effect whose outcome is unknown and whose call cannot be retried: probes the target, or asks a person.</summary>
 internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal, EffectLedger ledger, Suspension suspension)
 {
     private const int MostProbes = 3;
@@ -16,7 +16,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         CancellationToken cancellationToken
     )
     {
-        // Accepted work is asked about until its time is over; a call that was cut off may still be under way for its settle time.
+        // Accepted work is polled until its verification time is over. An interrupted call may still be in flight for its settle time.
         var accepted = known.Status == EffectStatus.Accepted;
         var until = accepted ? known.CalledAt + (intent.Tool.VerifiedWithin ?? TimeSpan.Zero) : SettledAt(known, intent.Tool);
         if (!accepted && until > journal.Now)
@@ -34,7 +34,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         var status = answer switch
         {
             ProbeAnswer<T>.Happened => EffectStatus.Succeeded,
-            // Work that was taken on and is not there may yet come: doing it again could do it twice.
+            // Accepted work that the probe does not find may still happen, so a retry could duplicate it.
             ProbeAnswer<T>.DidNotHappen when !accepted => EffectStatus.NotDone,
             _ => EffectStatus.InDoubt,
         };
@@ -48,7 +48,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
                 Detail = status switch
                 {
                     EffectStatus.InDoubt => why ?? "The probe could not say.",
-                    // Why it was not done is what a failing step has to tell.
+                    // Keep the original cause, which a failing step must report.
                     EffectStatus.NotDone when known.Detail is { } cause => Text.Bounded($"{cause} It was not done, says the probe.", 500),
                     _ => outcome.Detail ?? "Found out by the probe.",
                 },
@@ -56,7 +56,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         );
     }
 
-    /// <summary>Takes a person's word for it, if there is one; otherwise the step waits for it, durably and without holding anything.</summary>
+    /// <summary>Applies a person's resolution if there is one. Otherwise suspends the step until a person resolves the effect.</summary>
     public async Task ParkAsync<T>(EffectIntent intent, EffectState known)
     {
         string? problem = null;
@@ -93,8 +93,8 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
     }
 
     /// <summary>
-    /// When a call that was cut off can have no effect any more: its settle time after the moment since which nobody has been waiting for it. A worker that died waited
-    /// until we took over at the latest; one that only lost its turn may wait for the whole of the call's time.
+    /// Returns when an interrupted call can no longer take effect: its settle time after the caller stopped waiting for it. A crashed worker stopped
+    /// waiting by the takeover at the latest. The worker of an earlier attempt may still wait for the call's whole timeout.
     /// </summary>
     private DateTimeOffset SettledAt(EffectState known, EffectTool tool)
     {
@@ -128,7 +128,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         }
     }
 
-    /// <summary>What is wrong with a person's answer; a wrong one is asked for again instead of being recorded.</summary>
+    /// <summary>Validates a person's answer. An invalid answer is not recorded, and the question is asked again.</summary>
     private static string? ProblemOf<T>(EffectAnswer said)
     {
         if (said.Verdict != EffectVerdict.Happened || typeof(T) == typeof(NoResult))
@@ -147,7 +147,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         var which = intent.ScopeText.Length == 0 ? "" : $" ({intent.ScopeText})";
         var why = known.Detail is null ? "" : $" ({known.Detail.TrimEnd('.')})";
         var called = known.DoubtfulAt ?? known.CalledAt;
-        // A later call may have been refused for certain; what it was told says nothing of the one before.
+        // A later call may have been refused for certain, but its response says nothing about the earlier call.
         var (end, later) = called < known.CalledAt ? ("", $"It was called again at {known.CalledAt:u}{why}. ") : (why, "");
         return Text.Bounded(
             $"{before}Did {intent.Tool.Id} happen{which}? It was called at {called:u} with key {intent.Key} and its outcome is unknown{end}. {later}"

@@ -3,21 +3,21 @@ using System.Net.Http.Headers;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Put it into the <see cref="HttpClient"/> that an agent's calls go through (<c>.AddHttpMessageHandler(() => new EffectHttpHandler())</c>, innermost). Inside
-/// an effect's call it sends the effect's key as <c>Idempotency-Key</c>, or as its <see cref="EffectTool.KeyHeader"/> says, takes note of <c>Retry-After</c>, and lets a request that has failed not be sent a second time:
-/// SDKs retry by themselves, and retries belong to the effect alone. Outside of effects it does nothing.
+/// Add this handler, innermost, to the <see cref="HttpClient"/> of an agent's calls: <c>.AddHttpMessageHandler(() => new EffectHttpHandler())</c>.
+/// Inside an effect's call it sends the effect key as <c>Idempotency-Key</c> (or as the <see cref="EffectTool.KeyHeader"/>), records
+/// <c>Retry-After</c>, and does not resend a failed request: SDKs retry on their own, but only the effect may retry. Outside effects it does nothing.
 /// </summary>
 public sealed class EffectHttpHandler : DelegatingHandler
 {
-    /// <summary>The header's name where the tool names no other (draft-ietf-httpapi-idempotency-key-header).</summary>
+    /// <summary>The default name of the idempotency key header (draft-ietf-httpapi-idempotency-key-header).</summary>
     public const string KeyHeader = "Idempotency-Key";
 
     private const int MaxErrorBody = 256 * 1024;
 
-    /// <summary>For a handler chain that is built by others.</summary>
+    /// <summary>Creates a handler whose inner handler is set later, for example by an HTTP client factory.</summary>
     public EffectHttpHandler() { }
 
-    /// <summary>For a chain built by hand.</summary>
+    /// <summary>Creates a handler around an inner handler, for a chain built by hand.</summary>
     public EffectHttpHandler(HttpMessageHandler inner)
         : base(inner) { }
 
@@ -61,7 +61,7 @@ public sealed class EffectHttpHandler : DelegatingHandler
         }
         catch (Exception error)
         {
-            // Also a timeout of an SDK's own, which it would answer with another try.
+            // This includes an SDK's own timeout, after which the SDK would retry.
             scope.Failed(what, new FailedRequest(default, null, error));
             throw;
         }
@@ -91,7 +91,7 @@ public sealed class EffectHttpHandler : DelegatingHandler
     private static ByteArrayContent? ContentOf(FailedRequest failed) =>
         failed.Body is var (bytes, type) ? new ByteArrayContent(bytes) { Headers = { ContentType = type } } : null;
 
-    /// <summary>Takes the target's wish out of its answer: the effect heeds it, while an SDK would sleep for it within the call.</summary>
+    /// <summary>Removes <c>Retry-After</c> from the response and returns it. The effect honors it; an SDK would sleep inside the call.</summary>
     private static TimeSpan? Taken(HttpResponseHeaders headers)
     {
         var wish = TargetWishes.Of(headers);

@@ -5,9 +5,8 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>
-/// One effect an agent wants: which tool, with which arguments, under which key. The key is
-/// <c>base32(sha256(tenant | run | step | tool@major | scope...))</c>; attempt, message, time and every argument outside the scope are not in it, so whoever
-/// asks again for the same effect gets the same key.
+/// An effect that an agent requests: its tool, arguments and key. The key is <c>base32(sha256(tenant | run | step | tool@major | scope...))</c>. It
+/// excludes the attempt, the message, the time and all arguments outside the scope, so a repeated request for the same effect gets the same key.
 /// </summary>
 internal sealed record EffectIntent
 {
@@ -26,13 +25,13 @@ internal sealed record EffectIntent
     /// <summary>Identifies the business effect across runs; null without <see cref="EffectTool.OncePer"/>.</summary>
     public string? Guard { get; init; }
 
-    /// <summary>The decision that is to allow it; null where the agent has none.</summary>
+    /// <summary>The decision that should allow the effect; null if the agent passed none.</summary>
     public DecisionToken? Decision { get; init; }
 
-    /// <summary>Whether an intent is written before the call; reads cost nobody anything and have none.</summary>
+    /// <summary>Whether an intent is written before the call. Reads are free to repeat and have none.</summary>
     public bool IsAnnounced { get; init; } = true;
 
-    /// <summary>Whether the effect has a row of its own that keeps two processes from doing it both; reads and model calls have none.</summary>
+    /// <summary>Whether the effect has its own row, which keeps two processes from both executing it. Reads and model calls have none.</summary>
     public bool IsKept { get; init; } = true;
 
     /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>

@@ -3,8 +3,8 @@ using System.Text;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Derives the idempotency key of an outside effect: base32(sha256(tenant, run, step, tool, scope...)). Every part is preceded by its length in
-/// bytes, so no choice of separators inside the parts can make two different intents meet.
+/// Derives the idempotency key of an effect: base32(sha256(tenant, run, step, tool, scope...)). Every part is prefixed with its length in bytes, so
+/// separators inside the parts cannot make two different intents collide.
 /// </summary>
 internal static class EffectKey
 {

@@ -3,8 +3,8 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>
-/// What has become of the step's effects: read from the journal once, and changed with each record this attempt writes. <see cref="ClaimJournal"/> commits a record,
-/// together with what waits for one in <see cref="StepJournal"/>.
+/// The state of the step's effects: loaded from the journal once, and updated with each record that this attempt writes. <see cref="ClaimJournal"/>
+/// commits each record together with those buffered in <see cref="StepJournal"/>.
 /// </summary>
 internal sealed class EffectLedger(
     SessionSettings settings,
@@ -20,13 +20,13 @@ internal sealed class EffectLedger(
     private Dictionary<string, EffectState> states = new(StringComparer.Ordinal);
     private bool resumed;
 
-    /// <summary>When this process began to act for the step; whoever acted before has stopped waiting by then.</summary>
+    /// <summary>When this process took up the step. A previous owner has stopped waiting for its calls by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
 
     /// <summary>The journal as this attempt found it.</summary>
     public IReadOnlyList<JournalRecord> Resumed { get; private set; } = [];
 
-    /// <summary>Whether the end of anything this step did outside is not known.</summary>
+    /// <summary>Whether any side effect of this step has an unknown outcome.</summary>
     public bool HasDoubt
     {
         get
@@ -42,7 +42,7 @@ internal sealed class EffectLedger(
     }
 
     /// <summary>Reads what earlier attempts, or earlier owners of this one, have written.</summary>
-    /// <exception cref="SuspendSignal">This worker cannot go on with the step.</exception>
+    /// <exception cref="SuspendSignal">Another definition started the step, so it needs a compatible worker.</exception>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         var records = await journal.LoadAsync(cancellationToken);
@@ -88,7 +88,7 @@ internal sealed class EffectLedger(
     }
 
     /// <summary>Commits that a call is about to be made.</summary>
-    /// <returns>Stored, or why it must not be made; <see cref="AppendResult.Changed"/>: somebody else has written to the effect, and its journal has been read again.</returns>
+    /// <returns>Stored, or why the call must not be made. <see cref="AppendResult.Changed"/>: another writer changed the effect, and it was reloaded.</returns>
     public async Task<AppendResult> IntendAsync(EffectIntent intent, JournalRecord record, bool redeems)
     {
         var change = intent.IsKept
@@ -112,7 +112,7 @@ internal sealed class EffectLedger(
         return result;
     }
 
-    /// <summary>Commits how a call ended, or what became of an effect otherwise.</summary>
+    /// <summary>Commits a call's outcome, or the result of a probe or a manual resolution.</summary>
     public async Task SettleAsync(EffectIntent intent, JournalRecord record)
     {
         var status = Enum.Parse<EffectStatus>(record.Status!, ignoreCase: true);
@@ -124,14 +124,14 @@ internal sealed class EffectLedger(
             return;
         }
 
-        // The run was over, and while the call went on a person was asked about it: here is the answer.
+        // The run ended during the call, and the effect was marked as in doubt. This outcome resolves it.
         if (known.Status == EffectStatus.Open && (await ReadAgainAsync(intent)).Status == EffectStatus.InDoubt)
         {
             await SettleAsync(intent, record);
             return;
         }
 
-        // Nobody else may change it while the claim is ours.
+        // No other writer may change the effect while this worker owns the claim.
         throw new InvalidOperationException($"The effect {intent.Tool.Id} was changed while the claim was held; its journal needs a look.");
     }
 
@@ -149,12 +149,12 @@ internal sealed class EffectLedger(
         }
     }
 
-    /// <summary>Somebody has written to this effect: an earlier owner whose last words were not read, or this process in a commit without an answer.</summary>
+    /// <summary>Reloads an effect that has an unseen record, from an earlier owner or from an unacknowledged commit of this process.</summary>
     private async Task<EffectState> ReadAgainAsync(EffectIntent intent)
     {
         if (!resumed)
         {
-            // A first try that is none: its claim has been forgotten meanwhile.
+            // This only looked like a first attempt, because its earlier claim has been deleted.
             await ResumeAsync(CancellationToken.None);
         }
         else if (EffectHistory.Of(await journal.LoadAsync(CancellationToken.None)).GetValueOrDefault(intent.Key) is { } state)

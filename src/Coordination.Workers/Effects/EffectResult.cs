@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-/// <summary>What an effect returned, as the journal keeps it.</summary>
+/// <summary>Serializes an effect's result for the journal.</summary>
 internal static class EffectResult
 {
-    /// <summary>It was done: a result that cannot be kept must not make it look as if it was not.</summary>
+    /// <summary>Adds the result to the outcome. The effect happened, so a result that cannot be stored must not make it look failed.</summary>
     public static JournalRecord Keep<T>(JournalRecord record, T result, CallNotes<T>? notes)
     {
         try

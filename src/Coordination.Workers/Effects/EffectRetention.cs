@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Removes old effects and journals from time to time. A team's role may not: there the hosts do it.</summary>
+/// <summary>Periodically deletes old effects and journals. A team's database role may not delete them, so the hosts do it for teams.</summary>
 internal sealed class EffectRetention(
     IUnitOfWorkFactory units,
     WorkerOptions options,

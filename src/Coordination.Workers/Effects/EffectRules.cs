@@ -2,38 +2,38 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>What to do about an effect an agent asks for.</summary>
+/// <summary>The next action for an effect that an agent requests.</summary>
 internal enum EffectMove
 {
     /// <summary>Write the intent, make the call.</summary>
     Call,
 
-    /// <summary>Return what it returned the first time.</summary>
+    /// <summary>Return the recorded result.</summary>
     Replay,
 
-    /// <summary>It has failed for good: say so again, without a call.</summary>
+    /// <summary>The effect has failed permanently: throw the failure again, without a call.</summary>
     Refuse,
 
-    /// <summary>The key stands for another effect: nothing is done.</summary>
+    /// <summary>The key belongs to an effect with other arguments: make no call.</summary>
     Conflict,
 
-    /// <summary>Ask the target what became of it.</summary>
+    /// <summary>Ask the target whether the effect happened.</summary>
     Probe,
 
-    /// <summary>Ask a person what became of it.</summary>
+    /// <summary>Ask a person whether the effect happened.</summary>
     Park,
 }
 
 /// <summary>
-/// The recovery table: what is done about an effect, by its class and what the journal tells of it. The one place that decides whether something outside is
-/// repeated. Pure.
+/// The recovery table: chooses the action for an effect from its class and its state in the journal.
+/// Only this class decides whether a side effect is repeated. Pure.
 /// <list type="table">
 /// <item><term>no record</term><description>call</description></item>
 /// <item><term>other arguments under the key</term><description>conflict, nothing is called</description></item>
-/// <item><term>done</term><description>the first result again</description></item>
-/// <item><term>failed for good</term><description>the failure again</description></item>
-/// <item><term>not done, may be tried again; a person or probe says it was not done</term><description>call</description></item>
-/// <item><term>the end is not known: pure</term><description>call</description></item>
+/// <item><term>done</term><description>replay the result</description></item>
+/// <item><term>failed permanently</term><description>replay the failure</description></item>
+/// <item><term>not done and retryable; a person or probe says it was not done</term><description>call</description></item>
+/// <item><term>unknown outcome: pure</term><description>call</description></item>
 /// <item><term>... idempotent, keyed</term><description>call with the same key; after <see cref="EffectTool.MostCalls"/> failures a person decides</description></item>
 /// <item><term>... keyed, and the target has forgotten the key (<see cref="EffectTool.KeyGoodFor"/>)</term><description>as probed or irreversible</description></item>
 /// <item><term>... probed</term><description>ask the target, after the settle time</description></item>
@@ -66,7 +66,7 @@ internal static class EffectRules
         };
     }
 
-    /// <summary>The end of the last call is not known.</summary>
+    /// <summary>Chooses the action when the last call's outcome is unknown.</summary>
     private static EffectMove WithoutEnd(EffectState known, EffectTool tool, bool canProbe, DateTimeOffset now) =>
         tool.Class switch
         {
@@ -78,29 +78,29 @@ internal static class EffectRules
             _ => EffectMove.Park,
         };
 
-    /// <summary>A call that ended without an answer may be repeated as it is.</summary>
+    /// <summary>Whether a call with an unknown outcome may be retried unchanged.</summary>
     public static bool MayRepeat(EffectTool tool, string? code, int failures) =>
         tool.Class is EffectClass.Idempotent or EffectClass.Keyed && failures < tool.MostCalls && !IsForGood(code);
 
-    /// <summary>The same call would fail the same way: a bug in it, an answer that cannot be read.</summary>
+    /// <summary>Whether a retry would fail the same way, as with a bug in the call or an unreadable response.</summary>
     private static bool IsForGood(string? code) => code is ReasonCode.NonRetryable or ReasonCode.ContractInvalid;
 
     /// <summary>
-    /// Between what was declared when the call was made and what is declared now the stricter counts: a class that is relaxed later does not repeat a call that was made
-    /// under the stricter one.
+    /// Returns the stricter of the class recorded with the call and the class declared now. Relaxing a class later must not repeat a call that was
+    /// made under the stricter one.
     /// </summary>
     private static EffectClass Stricter(EffectClass then, EffectClass now) =>
         then == EffectClass.Irreversible || now == EffectClass.Irreversible
             ? EffectClass.Irreversible
             : (EffectClass)Math.Max((int)then, (int)now);
 
-    /// <summary>What an ended call is recorded as.</summary>
+    /// <summary>Returns the status to record for a call that threw.</summary>
     public static EffectStatus After(EffectTool tool, CallVerdict verdict, int failuresBefore, bool mayHaveHappened = false)
     {
         var last = failuresBefore + 1 >= tool.MostCalls;
         return (verdict.Certain && !mayHaveHappened) || tool.Class == EffectClass.Pure
             ? verdict is { Retryable: true, RetryAfter.Ticks: > 0 }
-                // The target has said when: that is no failure of the call, and uses none up.
+                // The target sent a retry time. That is no failure, and does not count toward the retry limit.
                 ? EffectStatus.NotDone
                 : verdict.Retryable && !last
                     ? EffectStatus.Retryable
@@ -108,6 +108,6 @@ internal static class EffectRules
             : EffectStatus.Unknown;
     }
 
-    /// <summary>The code an agent is told for a state it cannot go on from.</summary>
+    /// <summary>The reason code that an agent gets for a permanently failed effect.</summary>
     public static string CodeOf(EffectState state) => state.Code ?? ReasonCode.NonRetryable;
 }

@@ -5,8 +5,8 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The effects of one attempt. <see cref="EffectRules"/> decide what is done about one: a call (<see cref="EffectCalls"/>), the first result again, or finding out what became of
-/// it (<see cref="EffectDoubts"/>). Safe for parallel effects of one agent.
+/// The effects of one attempt. <see cref="EffectRules"/> chooses the action for each: a call (<see cref="EffectCalls"/>), a replay of the recorded
+/// result, or the resolution of an unknown outcome (<see cref="EffectDoubts"/>). An agent may use it for parallel effects.
 /// </summary>
 internal sealed class EffectSession
 {
@@ -57,7 +57,7 @@ internal sealed class EffectSession
 
     public ModelSpending Models { get; }
 
-    /// <summary>False for the very first try of a step: there is nothing to read.</summary>
+    /// <summary>False for the first execution of a step, which has no journal to read.</summary>
     public bool MayHaveHistory { get; init; } = true;
 
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
@@ -69,13 +69,13 @@ internal sealed class EffectSession
     /// <inheritdoc cref="EffectLedger.Resumed"/>
     public IReadOnlyList<JournalRecord> Resumed => ledger.Resumed;
 
-    /// <summary>What has become of an effect so far; null if the step has never called it.</summary>
+    /// <summary>Returns an effect's current state; null if the step has never called it.</summary>
     public EffectState? Find(string key) => ledger.Find(key);
 
     /// <inheritdoc cref="EffectLedger.ResumeAsync"/>
     public Task ResumeAsync(CancellationToken cancellationToken) => ledger.ResumeAsync(cancellationToken);
 
-    /// <summary>Nothing of the attempt happens after its answer, and what the answer rests on is stored before it.</summary>
+    /// <summary>Waits for calls in flight and flushes the journal, so that nothing happens after the reply and all that it depends on is stored.</summary>
     public async Task EndAsync()
     {
         await underWay.DrainAsync();
@@ -91,7 +91,7 @@ internal sealed class EffectSession
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
         EffectIntent.Of(tool.Under(settings.Order), args, settings.Tenant, settings.Order.RunId, StepOfKeys, decision);
 
-    /// <summary>One effect, once.</summary>
+    /// <summary>Performs an effect, or replays its recorded result.</summary>
     public Task<T> PerformAsync<T>(
         EffectIntent intent,
         Func<string, CancellationToken, Task<T>> call,
@@ -131,7 +131,7 @@ internal sealed class EffectSession
 
         Swallowed.ThrowIfEarlierInTurn();
         replay.Requested(intent.Key);
-        // To its end even when the attempt is stopped: the call has the token, and how it ended must be recorded.
+        // Runs to its end even if the attempt is cancelled: the call gets the token, and its outcome must be recorded.
         Task<EffectState> CarryOut() => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop));
         try
         {
@@ -250,10 +250,10 @@ internal sealed class EffectSession
         return Failures.Of(intent, ReasonCode.IdempotencyConflict, retryable: false, detail: detail);
     }
 
-    /// <summary>Reads are told apart by all their arguments.</summary>
+    /// <summary>Builds the intent of a read, whose key covers all its arguments.</summary>
     public EffectIntent ReadIntent(EffectTool tool, object? args) => KeyedByArguments(Intent(tool, args), repetition: 0);
 
-    /// <summary>The same intent under a key that covers all its arguments, and how often the caller has had the same read before.</summary>
+    /// <summary>Returns the intent with a key that covers all its arguments and the number of earlier identical calls.</summary>
     public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>
         intent with
         {
@@ -263,15 +263,15 @@ internal sealed class EffectSession
             ),
         };
 
-    /// <summary>Whether the journal keeps what models are asked.</summary>
+    /// <summary>Whether the journal stores prompts.</summary>
     public bool KeepsPrompts => settings.KeepPrompts;
 
-    /// <summary>The call of a model.</summary>
+    /// <summary>Builds the intent of a model call.</summary>
     /// <param name="key">From <see cref="ModelKeys"/>.</param>
-    /// <param name="backend">What is called.</param>
-    /// <param name="asked">The <see cref="ModelAddress"/>, and the prompt where it is kept.</param>
+    /// <param name="backend">The backend, for the retry budget.</param>
+    /// <param name="asked">The <see cref="ModelAddress"/>, and the prompt if prompts are stored.</param>
     public EffectIntent ModelIntent(ModelKey key, string backend, byte[] asked) =>
-        // A model call may be repeated without harm, but not without cost; so it has an intent, and no row that keeps others away.
+        // Repeating a model call is harmless but costs money, so it has an intent, but no effect row to exclude other workers.
         new()
         {
             Tool = new EffectTool(StopPlaces.Models, EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(settings.Order),
@@ -284,7 +284,7 @@ internal sealed class EffectSession
     private string KeyOf(string tool, ReadOnlySpan<string> scope) =>
         EffectKey.Of(settings.Tenant, settings.Order.RunId, StepOfKeys, tool, scope);
 
-    // What is done to undo a step is another effect than the step's own.
+    // A compensation's effects have different keys than the step's own.
     private string StepOfKeys =>
         (settings.Order.Compensating ? settings.Order.StepId + "~undo" : settings.Order.StepId)
         + (Failpoint.IsBroken(PlantedBugs.KeyWithAttempt) ? $"#{settings.Order.Attempt}" : "");

@@ -3,18 +3,18 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The table <c>effect</c>: one row per key, so that two processes cannot both do it; and <c>effect_guard</c>: one row per business effect, so that two steps or
-/// runs cannot. Rows change only together with a record of the journal.
+/// The table <c>effect</c> has one row per key, so that two processes cannot both execute an effect. The table <c>effect_guard</c> has one row per
+/// business effect, so that two steps or runs cannot. Rows change only together with a journal record.
 /// </summary>
 internal sealed class EffectStore(IUnitOfWorkFactory units)
 {
     /// <summary>Rolls back a first intent whose key exists.</summary>
     public const string KeyExists = "the effect's key exists";
 
-    /// <summary>Rolls back a change of a row that another one has changed.</summary>
+    /// <summary>Rolls back an update of a row that another writer has changed.</summary>
     public const string Changed = LeftEffects.Changed;
 
-    /// <summary>Rolls back an intent whose business effect another step has.</summary>
+    /// <summary>Rolls back an intent whose business effect another step has reserved.</summary>
     public const string Guarded = "the same business effect was made or is under way";
 
     private readonly SqlDialect sql = units.Dialect;
@@ -36,7 +36,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         FROM {rows} WHERE e.tenant = r."tenant" AND e.effect_key = r."key" AND e.version = r."version"
         """;
 
-    /// <summary>The key is ours from now on.</summary>
+    /// <summary>Reserves the effect's key for this step.</summary>
     public void Reserve(IUnitOfWork work, StepClaim claim, EffectIntent intent)
     {
         work.Execute(
@@ -59,7 +59,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         Guard(work, claim, intent);
     }
 
-    /// <summary>Another status; <paramref name="version"/> is the one it had.</summary>
+    /// <summary>Updates the effect's status if its row still has <paramref name="version"/>.</summary>
     public void Change(IUnitOfWork work, StepClaim claim, EffectIntent intent, EffectStatus status, bool isCall, int version)
     {
         work.Execute(
@@ -82,7 +82,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         }
         else if (intent.Guard is not null && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
         {
-            // It was certainly not done: whoever else wants it may.
+            // The effect certainly did not happen, so another step may perform it.
             work.Execute(
                 new Statement(
                     $"DELETE FROM {guards} WHERE tenant = @tenant AND guard = @guard AND effect_key = @key",
@@ -94,7 +94,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         }
     }
 
-    /// <summary>Who has the business effect; null when nobody has.</summary>
+    /// <summary>Finds the step that has reserved the business effect; null if there is none.</summary>
     public async Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(
         string tenant,
         string guard,

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Coordination.Workers;
 
-/// <summary>The tables of effects, for migrations; the hot path writes them by hand.</summary>
+/// <summary>Defines the effect tables for migrations. The hot path writes them with hand-written SQL.</summary>
 internal static class EffectTables
 {
     public static void Define(ModelBuilder model)
@@ -12,7 +12,7 @@ internal static class EffectTables
         {
             journal.ToTable("effect_journal");
             journal.HasKey(x => new { x.RunId, x.Seq });
-            // Of first records only, for retention: every further index would be paid by every effect.
+            // Retention needs only each run's first record. A full index would slow down every effect.
             journal.HasIndex(x => x.At, "ix_effect_journal_first").HasFilter("seq = 1");
             journal.Property(x => x.Kind).HasMaxLength(16);
             journal.Property(x => x.StepId).HasMaxLength(64);
@@ -22,7 +22,7 @@ internal static class EffectTables
             effect.ToTable("effect");
             effect.HasKey(x => new { x.Tenant, x.EffectKey });
             effect.HasIndex(x => x.RunId, "ix_effect_run");
-            // For the list of all effects: on columns that never change, so that no update of an effect touches it, and an insert appends to its end.
+            // Serves the list of all effects. Its columns never change, so updates do not touch the index and inserts append to it.
             effect.HasIndex(x => new { x.CreatedAt, x.EffectKey }, "ix_effect_created");
             effect.HasIndex(x => x.ChangedAt, "ix_effect_doubt").HasFilter("status = 'indoubt'");
             effect.Property(x => x.EffectKey).HasMaxLength(64);
@@ -58,7 +58,7 @@ internal static class EffectTables
     }
 }
 
-/// <summary>A line of a run's journal: <see cref="JournalRecord"/> as it is stored.</summary>
+/// <summary>The stored form of a <see cref="JournalRecord"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EffectJournalRow
 {
@@ -91,7 +91,7 @@ public sealed class EffectJournalRow
     public required byte[] Hash { get; set; }
 }
 
-/// <summary>An effect: one row per key, so that it cannot be done twice.</summary>
+/// <summary>An effect. There is one row per key, so that it cannot be executed twice.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EffectRow
 {
@@ -111,13 +111,13 @@ public sealed class EffectRow
     /// <summary>Calls that may have reached the target.</summary>
     public int Calls { get; set; }
 
-    /// <summary>Rises with every change.</summary>
+    /// <summary>Incremented by every change.</summary>
     public int Version { get; set; }
     public DateTimeOffset CreatedAt { get; set; }
     public DateTimeOffset ChangedAt { get; set; }
 }
 
-/// <summary>A business effect somebody has, across steps and runs.</summary>
+/// <summary>A step's reservation of a business effect, which deduplicates it across steps and runs.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EffectGuardRow
 {
@@ -130,7 +130,7 @@ public sealed class EffectGuardRow
     public DateTimeOffset HeldUntil { get; set; }
 }
 
-/// <summary>The one effect a decision was used for.</summary>
+/// <summary>Records the one effect that consumed a decision.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DecisionUseRow
 {
@@ -147,7 +147,7 @@ public sealed class RetryBudgetRow
 {
     public required string Backend { get; set; }
 
-    /// <summary>Seconds since 1970 divided by ten; 0 with no worker: the backend's lock.</summary>
+    /// <summary>Unix time in seconds divided by ten. The row with 0 and no worker is the backend's lock.</summary>
     public long Slot { get; set; }
     public required string Worker { get; set; }
     public long Firsts { get; set; }

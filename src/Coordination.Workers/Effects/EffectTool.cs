@@ -1,13 +1,13 @@
 namespace Coordination.Workers;
 
-/// <summary>An outside action an agent may take, declared once (a static field) and used in every call of <see cref="AgentContext.Effect{T}(EffectTool, object?, Func{string, CancellationToken, Task{T}}, Func{string, CancellationToken, Task{ProbeAnswer{T}}}?, DecisionToken?)"/>.</summary>
-/// <param name="Name">What is done, for example <c>refund</c>. 1 to 100 characters.</param>
-/// <param name="Class">What may be done when its end is not known.</param>
+/// <summary>Declares an external side effect. Keep it in a static field and pass it to every call of <c>AgentContext.Effect</c>.</summary>
+/// <param name="Name">The name of the action, for example <c>refund</c>. 1 to 100 characters.</param>
+/// <param name="Class">Determines how the worker recovers when a call's outcome is unknown.</param>
 public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irreversible)
 {
     /// <summary>
-    /// Calls of one effect that may fail, whoever repeats it: all layers and all attempts of the step together. 1 to 100. Not said: 3, or as many as the plan's retry
-    /// policy has attempts, if these are more.
+    /// How many calls of one effect may fail, counted across all retry layers and all attempts of the step. 1 to 100. The default is 3, or the number
+    /// of attempts in the plan's retry policy if that is higher. In a compensation it is 100.
     /// </summary>
     public int MostCalls
     {
@@ -15,50 +15,49 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
         init => mostCalls = value;
     }
 
-    /// <summary>Rises when the arguments change their meaning; part of the key.</summary>
+    /// <summary>The major version, which is part of the key. Increment it when the arguments change their meaning.</summary>
     public int Major { get; init; } = 1;
 
     /// <summary>
-    /// The arguments that say which effect it is, by their JSON names: order id, amount, recipient; a dot leads into an object. Part of the key. Empty: one
-    /// effect of this tool per step. Never free text that a model words anew each time.
+    /// The JSON names of the arguments that identify the effect, such as order id, amount and recipient; a dot selects a nested member. Their values
+    /// are part of the key. If empty, a step has one effect of this tool. Never name free text from a model, which changes between calls.
     /// </summary>
     public IReadOnlyList<string> Scope { get; init; } = [];
 
-    /// <summary>
-    /// The same effect (tenant, tool, <see cref="Scope"/>) is wanted once in this time, whatever run or step asks. Null: each step may have its own. Up to 10 years.
-    /// </summary>
+    /// <summary>The deduplication window: the same effect (tenant, tool, <see cref="Scope"/>) is allowed once within it, across all runs and steps. Up to 10 years. If
+    /// null, each step may perform its own.</summary>
     public TimeSpan? OncePer { get; init; }
 
-    /// <summary>How long a call that was cut off may still take effect; a probe waits for it. 0 to 1 h.</summary>
+    /// <summary>How long an interrupted call may still take effect; the probe waits that long. 0 to 1 h.</summary>
     public TimeSpan SettleTime { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long one call may take, at most; the attempt's own deadline comes first. Its end is then not known. 1 ms to 1 day.</summary>
+    /// <summary>The timeout of one call, unless the attempt's deadline is earlier. A call that times out has an unknown outcome. 1 ms to 1 day.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The HTTP header that the target reads the key from; <see cref="EffectHttpHandler"/> sets it. PayPal, for example, knows it as <c>PayPal-Request-Id</c>.</summary>
+    /// <summary>The HTTP header in which <see cref="EffectHttpHandler"/> sends the key. PayPal, for example, expects <c>PayPal-Request-Id</c>.</summary>
     public string KeyHeader { get; init; } = EffectHttpHandler.KeyHeader;
 
     /// <summary>
-    /// How long the target remembers a key (<see cref="EffectClass.Keyed"/>). A call whose end is not known is repeated within this time; later the target would take it
-    /// for a new one, and so it is probed, or a person decides. More than 0; <see cref="TimeSpan.MaxValue"/>: for ever.
+    /// How long the target remembers a key (<see cref="EffectClass.Keyed"/>). A call with an unknown outcome is retried within this time. Later the
+    /// target would treat it as new, so the worker probes or asks a person. More than 0; <see cref="TimeSpan.MaxValue"/> means forever.
     /// </summary>
     public TimeSpan KeyGoodFor { get; init; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// The target only takes the work on ("queued"): the effect counts as done when the probe says so. The probe asks until this time is over; then the effect is in
-    /// doubt. Null: what returns is done. Up to 1 h.
+    /// For a target that only accepts the work ("queued"): the effect succeeds when the probe confirms it. The worker polls the probe for this long;
+    /// after that the effect is in doubt. Up to 1 h. If null, the effect has succeeded when the call returns.
     /// </summary>
     public TimeSpan? VerifiedWithin { get; init; }
 
     /// <summary>
-    /// <c>T1</c> to <c>T3</c>: the effect is made only with a <see cref="DecisionToken"/> of a ballot of this tier or a higher one. Null: needs no decision.
+    /// <c>T1</c> to <c>T3</c>: the effect requires a <see cref="DecisionToken"/> from a ballot of this tier or a higher one. If null, it needs no decision.
     /// </summary>
     public string? Tier { get; init; }
 
-    /// <summary>The ballot policy whose decision it takes, beside its tier; null: any of the tier.</summary>
+    /// <summary>The ballot policy under which the decision must be made; null accepts any policy of a sufficient tier.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>What is called, for retry budgets: tools of one backend share it. The name, where nothing else is said.</summary>
+    /// <summary>The system that the tool calls. Tools with the same backend share a retry budget. The default is the tool's name.</summary>
     public string Backend
     {
         get => backend ?? Name;
@@ -68,12 +67,12 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// <summary>Name and major version, for example <c>refund@1</c>.</summary>
     public string Id => $"{Name}@{Major}";
 
-    /// <summary>Under which it is remembered how long calls take: all models are one tool, and a slow one says nothing of a fast one.</summary>
+    /// <summary>The key for call duration statistics. It includes the backend, because all models are one tool but differ in speed.</summary>
     internal string Line => $"{Id} at {Backend}";
 
     /// <summary>
-    /// A read whose caller would rather have the failure than wait: it never backs off for longer than an attempt keeps its slot, and it is recorded as
-    /// failed instead.
+    /// Marks a read whose caller prefers a failure to a wait. If its backoff is longer than an attempt keeps its slot, it is recorded as failed
+    /// instead.
     /// </summary>
     internal bool FailsFast { get; init; }
 
@@ -82,14 +81,14 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     private readonly string? backend;
     private readonly int? mostCalls;
 
-    /// <summary>The same tool in a step whose plan says how it is to be tried again, or which is being undone: that is tried for long.</summary>
+    /// <summary>Applies the default retry limit of a command: that of the plan's retry policy, or the maximum for a compensation.</summary>
     internal EffectTool Under(StepOrder order) =>
         mostCalls is not null ? this
         : order is UndoOrder ? this with { MostCalls = MostOfAll }
         : order is CarryOutOrder { Retry.MaxAttempts: > UsualCalls and var most } ? this with { MostCalls = most }
         : this;
 
-    /// <exception cref="ArgumentException">Something in it is out of range.</exception>
+    /// <exception cref="ArgumentException">A setting is out of range.</exception>
     internal EffectTool Checked()
     {
         var problem =

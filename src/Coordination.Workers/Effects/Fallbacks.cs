@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The backoffs that an agent did not wait for. It has gone another way, for example paid at another bank, so a replay must meet the same failure
-/// instead of making the call whose time has come by then.
+/// Records the backoffs that an agent did not wait for. The agent used a fallback, for example paid at another bank, so a replay must throw the same
+/// failure instead of making the retry that is due by then.
 /// </summary>
 internal sealed class Fallbacks(StepJournal journal)
 {
@@ -16,7 +16,7 @@ internal sealed class Fallbacks(StepJournal journal)
     private readonly HashSet<EffectFailure> recorded = [];
     private readonly HashSet<EffectFailure> followed = [];
 
-    /// <summary>The agent goes on without the call that has failed.</summary>
+    /// <summary>Records that the agent continues without the failed call.</summary>
     public void Record(EffectFailure failure)
     {
         lock (gate)
@@ -29,7 +29,7 @@ internal sealed class Fallbacks(StepJournal journal)
         }
     }
 
-    /// <summary>The attempt has made an effect or got a model's answer after these failures, and after all that are recorded.</summary>
+    /// <summary>Notes that an effect or a model response followed these failures and all recorded ones.</summary>
     public void Followed(IEnumerable<EffectFailure> open)
     {
         lock (gate)
@@ -38,9 +38,8 @@ internal sealed class Fallbacks(StepJournal journal)
         }
     }
 
-    /// <summary>
-    /// The attempt has failed. The next one makes the calls whose failure the agent has let pass after all, and those for which it made no fallback call.
-    /// </summary>
+    /// <summary>Revokes fallbacks after the attempt has failed. The next attempt retries the calls whose failure the agent rethrew after all, and those for which it made
+    /// no fallback call.</summary>
     public void Revoke(Exception error)
     {
         lock (gate)

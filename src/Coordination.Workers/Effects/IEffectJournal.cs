@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>Where a step's effects are written down: the database (<see cref="ClaimJournal"/>), or the memory of a test.</summary>
+/// <summary>The storage of a step's journal: the database (<see cref="ClaimJournal"/>), or memory in a test.</summary>
 internal interface IEffectJournal
 {
     /// <summary>The step's records so far.</summary>
@@ -9,35 +9,35 @@ internal interface IEffectJournal
     /// <summary>
     /// Commits records together with the change of an effect's row. Returns when it is certain that they are stored, or that they are not and why.
     /// </summary>
-    /// <exception cref="OperationCanceledException">The claim is not ours any more; nothing may be done.</exception>
+    /// <exception cref="OperationCanceledException">The claim is lost or cancelled, so the attempt must stop.</exception>
     Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change);
 
-    /// <summary>Lets a read begin, which appends no intent. Only a stop of its tool holds it.</summary>
+    /// <summary>Admits a read, which appends no intent. Only a stop of its tool pauses it.</summary>
     /// <exception cref="SuspendSignal">Its tool is stopped.</exception>
     Task AdmitReadAsync(JournalRecord intent) => Task.CompletedTask;
 
-    /// <summary>A result that the journal only names; null: it is not kept any more.</summary>
+    /// <summary>Loads a result that the journal stores by reference; null if it has been deleted.</summary>
     Task<byte[]?> ReadAsync(BodyReference result);
 
-    /// <summary>Throws when this process may be taken for dead by now: looked at last before a call.</summary>
+    /// <summary>Throws if the lease may have expired. This is the last check before a call.</summary>
     void ThrowIfLost();
 
     /// <summary>The database clock as this process knows it.</summary>
     DateTimeOffset Now { get; }
 
-    /// <summary>Who has a business effect.</summary>
+    /// <summary>Finds the step that has reserved a business effect.</summary>
     Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard, CancellationToken cancellationToken);
 
     /// <summary>Whether the decision an effect comes with allows it.</summary>
     Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken);
 }
 
-/// <summary>What happens to the row of an effect.</summary>
+/// <summary>A change to the row of an effect.</summary>
 /// <param name="Intent">The effect.</param>
 /// <param name="Status">Its new status.</param>
 /// <param name="IsCall">A call is about to be made.</param>
 /// <param name="Version">The version the row had; 0: there is none.</param>
-/// <param name="Redeems">Uses up the intent's decision.</param>
+/// <param name="Redeems">Consumes the intent's decision.</param>
 internal sealed record EffectChange(EffectIntent Intent, EffectStatus Status, bool IsCall, int Version, bool Redeems = false);
 
 /// <summary>Whether an append was stored.</summary>
@@ -48,9 +48,9 @@ internal enum AppendResult
     /// <summary>The effect's row is not as the caller believed: read the journal again.</summary>
     Changed,
 
-    /// <summary>Another step has the business effect.</summary>
+    /// <summary>Another step has reserved the business effect.</summary>
     Guarded,
 
-    /// <summary>The decision is used by another effect.</summary>
+    /// <summary>Another effect has consumed the decision.</summary>
     Refused,
 }

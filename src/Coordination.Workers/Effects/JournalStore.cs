@@ -3,14 +3,14 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The table <c>effect_journal</c>. An append is one statement: it holds the claim against a takeover, numbers the record and binds it to the one before. Two processes
-/// that append to one run at the same moment get the same number; the database lets one of them through and the other tries again. An attempt is over for the journal as
-/// soon as a later one of its step is claimed: two attempts never act for one step. No call begins once the attempt is not wanted any more; how one ended that had begun
-/// is written down even after the attempt's answer.
+/// The table <c>effect_journal</c>. An append is one statement: it locks the claim against a takeover, numbers the record and chains it to the
+/// previous one. Two processes that append to one run concurrently get the same number; the database accepts one, and the other retries. An attempt
+/// is fenced as soon as a later attempt of its step is claimed, so two attempts never act for one step. No call starts after cancellation is
+/// requested, but the outcome of a call in flight is recorded even after the attempt's reply.
 /// </summary>
 internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity identity)
 {
-    /// <summary>Rolls back an append of somebody whose claim was taken over.</summary>
+    /// <summary>Rolls back an append by a worker whose claim was taken over.</summary>
     public const string Fenced = "the claim was taken over (FENCED)";
 
     private readonly string claims = units.Dialect.Table("step_claim");
@@ -36,7 +36,7 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity iden
         );
     }
 
-    /// <summary>Adds a record to the unit of work. The whole unit fails with <see cref="Fenced"/> when the claim is not ours any more.</summary>
+    /// <summary>Adds a record to the unit of work. The whole unit fails with <see cref="Fenced"/> if this worker no longer owns the claim.</summary>
     public void Append(IUnitOfWork work, StepClaim claim, JournalRecord record)
     {
         record = record.Worker == identity.Owner ? record : record with { Worker = identity.Owner };
@@ -51,7 +51,7 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity iden
         );
     }
 
-    /// <summary>Whether a claim is still ours and its attempt not wanted any more: what <see cref="Fenced"/> may mean.</summary>
+    /// <summary>Whether this worker still owns the claim but its cancellation was requested, which also causes <see cref="Fenced"/>.</summary>
     public async Task<bool> IsCancelledAsync(StepClaim claim, CancellationToken cancellationToken) =>
         (
             await units.QueryAsync(

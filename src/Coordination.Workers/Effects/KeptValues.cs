@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-/// <summary>Values that a step saves for its later attempts, by name.</summary>
+/// <summary>Named checkpoints that a step saves for its later attempts.</summary>
 internal sealed class KeptValues(StepJournal journal, Suspension suspension)
 {
     private const string Prefix = "kept:";

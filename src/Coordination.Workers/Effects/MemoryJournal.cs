@@ -1,13 +1,13 @@
 namespace Coordination.Workers;
 
-/// <summary>The journal of a test: keeps what an agent wrote, and lets a second attempt find it.</summary>
+/// <summary>An in-memory journal for tests, from which a later attempt can replay.</summary>
 internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
 {
     private readonly Lock gate = new();
     private readonly List<JournalRecord> records = [];
     private readonly Dictionary<Guid, string> uses = [];
 
-    /// <summary>Why a call must not begin now; null: it may.</summary>
+    /// <summary>Returns the signal of a stop that pauses the call; null if the call may start.</summary>
     public Func<JournalRecord, SuspendSignal?> Holding { get; set; } = _ => null;
 
     public DateTimeOffset Now
@@ -50,10 +50,10 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
 
     public Task AdmitReadAsync(JournalRecord intent) => Holding(intent) is { } held ? Task.FromException(held) : Task.CompletedTask;
 
-    /// <summary>Nothing is too large for a memory.</summary>
+    /// <summary>This journal never stores a result by reference.</summary>
     public Task<byte[]?> ReadAsync(BodyReference result) => Task.FromResult<byte[]?>(null);
 
-    /// <summary>A test has no ballots: every decision is taken for made, and allows one effect.</summary>
+    /// <summary>A test has no ballots, so every decision counts as valid and allows one effect.</summary>
     public Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
     {
         lock (gate)

@@ -16,14 +16,14 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     private readonly Lock gate = new();
     private readonly HashSet<string> taken = new(StringComparer.Ordinal);
 
-    /// <summary>The calls that have ended without an answer in this attempt. Asking the same model the same again continues such a call.</summary>
+    /// <summary>The calls that have ended without a response in this attempt. Sending the same prompt to the same model continues such a call.</summary>
     private readonly Dictionary<string, ModelAddress> unanswered = new(StringComparer.Ordinal);
 
     /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
     public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
 
     /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
-    /// <param name="hash">Of the prompt.</param>
+    /// <param name="hash">The prompt's hash.</param>
     /// <param name="to">The model that the call addresses.</param>
     /// <param name="legacyOnly">The hash is of the prompt as an earlier release built it.</param>
     public ModelKey? TakeRecorded(string hash, ModelAddress to, bool legacyOnly = false)
@@ -37,7 +37,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             var found =
                 records.Find(call => !unanswered.ContainsKey(call.Key) && IsSameEndpoint(call, to))
                 ?? records.Find(call => unanswered.GetValueOrDefault(call.Key) == to)
-                // Workers may reach one model through different endpoints. Its answer counts for all of them, and its failure does not.
+                // Workers may reach one model through different endpoints. Its response counts for all of them, and its failure does not.
                 ?? records.Find(call => call.Status == EffectStatus.Succeeded);
             return found is not null && taken.Add(found.Key) ? new ModelKey(found.Key, hash) : null;
         }
@@ -53,7 +53,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         }
     }
 
-    /// <summary>The call has ended without an answer.</summary>
+    /// <summary>Frees the key of a call that has ended without a response.</summary>
     public void Release(ModelKey key, ModelAddress to)
     {
         lock (gate)

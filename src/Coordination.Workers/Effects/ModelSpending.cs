@@ -3,10 +3,10 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
-/// <summary>What an attempt has spent on answers that were rejected, and which of its prompts have no usable answer yet.</summary>
+/// <summary>Tracks the tokens that an attempt has spent on rejected responses, and its prompts that have no usable response yet.</summary>
 internal sealed class ModelSpending(SessionSettings settings, StepJournal journal, StepFailures failures)
 {
-    /// <summary>Share of the run's tokens that may be spent on refused answers.</summary>
+    /// <summary>The share of the run's token budget that may be spent on rejected responses.</summary>
     private const double MostWaste = 0.2;
 
     private const string QualityJudged = "quality";
@@ -45,7 +45,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         }
     }
 
-    /// <summary>The second verdict on a model's call: not whether it came back, but whether it is any good.</summary>
+    /// <summary>Records whether a model's response passed validation, which is separate from whether the call succeeded.</summary>
     public void Judged(UsageDetails? usage, string? problem)
     {
         if (problem is not null)
@@ -75,7 +75,7 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         return failures.Add($"model:quality:{subject}", failure);
     }
 
-    /// <summary>Ends the spending of a run that pays for refused answers.</summary>
+    /// <summary>Throws if rejected responses have used more than their share of the run's token budget.</summary>
     /// <exception cref="EffectFailure">BUDGET_EXCEEDED.</exception>
     public void ThrowIfWasteful()
     {

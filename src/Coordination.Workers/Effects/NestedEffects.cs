@@ -2,7 +2,7 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// Notes in an intent which calls enclose it. A replay returns the recorded result of the outer call and never reaches the nested effect, which must
-/// then not look as if the agent had gone another way.
+/// then not count as a divergence.
 /// </summary>
 internal static class NestedEffects
 {

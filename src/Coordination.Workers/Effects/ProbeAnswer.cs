@@ -1,17 +1,17 @@
 namespace Coordination.Workers;
 
-/// <summary>What the target says about an effect whose end is not known.</summary>
+/// <summary>A probe's result: whether an effect with an unknown outcome happened at the target.</summary>
 /// <typeparam name="T">What the effect returns.</typeparam>
 public abstract record ProbeAnswer<T>
 {
     private ProbeAnswer() { }
 
-    /// <summary>It was done, with this result; it is not done again.</summary>
+    /// <summary>The effect happened, with this result. It is not repeated.</summary>
     public sealed record Happened(T Result) : ProbeAnswer<T>;
 
-    /// <summary>It was not done and will not be; it may be done now.</summary>
+    /// <summary>The effect did not happen and no longer can, so the call may be made again.</summary>
     public sealed record DidNotHappen : ProbeAnswer<T>;
 
-    /// <summary>The target cannot say (yet).</summary>
+    /// <summary>The target cannot tell, or not yet.</summary>
     public sealed record Unknown : ProbeAnswer<T>;
 }

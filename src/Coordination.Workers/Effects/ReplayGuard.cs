@@ -33,7 +33,7 @@ internal sealed class ReplayGuard(
     /// <summary>The attempt and epoch that asked for the newest model answer which this attempt has received.</summary>
     private (int Attempt, long Epoch) newestAnswer;
 
-    /// <summary>Effects that the step has made before and that this attempt has not asked for: the agent went another way.</summary>
+    /// <summary>Effects that the step made earlier and that this attempt has not requested, because the agent took another path.</summary>
     public IReadOnlyList<string> Forgotten =>
         [
             .. Unrequested(effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted)
@@ -152,7 +152,7 @@ internal sealed class ReplayGuard(
 
     private bool IsRequested(string keyPrefix) => requested.Any(key => key.StartsWith(keyPrefix, StringComparison.Ordinal));
 
-    /// <summary>What people have said about new effects beside these earlier ones.</summary>
+    /// <summary>Returns people's answers about new effects in addition to these earlier ones.</summary>
     private IEnumerable<(string NewKey, bool Allowed)> Answers(IReadOnlyList<EffectState> earlier)
     {
         var prefix = PrefixOf(earlier);

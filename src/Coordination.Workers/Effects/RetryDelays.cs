@@ -3,22 +3,22 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>When the next call of a failed effect may be made. Pure.</summary>
+/// <summary>Computes the backoff before the next call of a failed effect. Pure.</summary>
 internal static class RetryDelays
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The longest pause by our own choice between two calls that are not the last.</summary>
+    /// <summary>The default cap on the backoff. It does not limit <c>Retry-After</c> or the extra delay before the last call.</summary>
     public static readonly TimeSpan Cap = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Full jitter, <c>random(0, min(cap, 200 ms * 2^failures))</c> (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015), after what the target has
-    /// asked for; the random part stays, or all who were refused together would come back together.
+    /// Adds full jitter, <c>random(0, min(cap, 200 ms * 2^failures))</c> (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015), to the
+    /// delay that the target requested. Without the jitter, callers that were refused together would retry together.
     /// </summary>
     /// <param name="failures">Failed calls so far, 1 or more.</param>
-    /// <param name="retryAfter">The target's wish.</param>
+    /// <param name="retryAfter">The delay that the target requested.</param>
     /// <param name="jitter">Random, 0 up to 1.</param>
-    /// <param name="plan">The plan's own first pause and cap; null: it has none.</param>
+    /// <param name="plan">The plan's retry policy, with its base delay and cap; null if it has none.</param>
     public static TimeSpan After(int failures, TimeSpan? retryAfter, double jitter, RetryPolicy? plan = null)
     {
         var first = plan?.BaseDelayMs ?? First.TotalMilliseconds;
@@ -28,8 +28,8 @@ internal static class RetryDelays
     }
 
     /// <summary>
-    /// Before the last call: calls that follow each other within seconds would all meet the same bad minute. Up to half as long again, so that not everybody comes back
-    /// at once.
+    /// Returns the extra delay before the last call, because retries within seconds would all hit the same outage. Jitter adds up to 50%, so that
+    /// workers do not retry together.
     /// </summary>
     public static TimeSpan BeforeLast(TimeSpan outage, double jitter) => outage * (1 + jitter / 2);
 }

@@ -3,17 +3,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>What a session of effects knows about its attempt and its process.</summary>
+/// <summary>The attempt's and the process's settings for an effect session.</summary>
 internal sealed record SessionSettings
 {
     public required StepOrder Order { get; init; }
     public required string AgentType { get; init; }
     public required string Tenant { get; init; }
 
-    /// <summary>Which logic writes the journal.</summary>
+    /// <summary>The version of the agent's logic that writes the journal.</summary>
     public required string Definition { get; init; }
 
-    /// <summary>Older definitions this one can go on from.</summary>
+    /// <summary>Older definitions whose steps this one can complete.</summary>
     public IReadOnlyCollection<string> ContinuesFrom { get; init; } = [];
     public required long Epoch { get; init; }
     public required string Worker { get; init; }
@@ -21,16 +21,16 @@ internal sealed record SessionSettings
     /// <summary>By the database clock.</summary>
     public DateTimeOffset? Deadline { get; init; }
 
-    /// <summary>How much later the deadline comes, because stops have held the attempt up.</summary>
+    /// <summary>Returns the pause duration: how long stops have paused the attempt, which extends its deadline.</summary>
     public Func<Task<TimeSpan>> StoodAsync { get; init; } = () => Task.FromResult(TimeSpan.Zero);
 
     /// <summary>The deadline is the run's, not only this attempt's.</summary>
     public bool DeadlineIsOfRun { get; init; }
 
-    /// <summary>How long a target may be away before its calls count as failed.</summary>
+    /// <summary>How long a target may be unavailable before its calls count as failed.</summary>
     public TimeSpan OutageAllowance { get; init; }
 
-    /// <summary>Whether it holds a worker's slot, which others wait for.</summary>
+    /// <summary>Whether the attempt holds a worker's slot, which other attempts may be waiting for.</summary>
     public bool HasSlot { get; init; }
 
     /// <summary>Stops the attempt.</summary>
@@ -39,7 +39,7 @@ internal sealed record SessionSettings
     /// <summary>Why <see cref="Stop"/> has fired.</summary>
     public Func<StopCause> StopCause { get; init; } = () => Workers.StopCause.None;
 
-    /// <summary>Whether the journal keeps what models are asked.</summary>
+    /// <summary>Whether the journal stores prompts.</summary>
     public bool KeepPrompts { get; init; }
 
     /// <summary>Tokens the run may spend; null without a limit.</summary>
@@ -53,5 +53,5 @@ internal sealed record SessionSettings
     public required ILogger Logger { get; init; }
 }
 
-/// <summary>Adds to an outcome what the result tells: tokens, model, cost.</summary>
+/// <summary>Adds details from a call's result to its outcome, such as tokens, model and cost.</summary>
 internal sealed record CallNotes<T>(Func<T, JournalRecord, JournalRecord> Note);

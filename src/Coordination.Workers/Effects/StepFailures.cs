@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>What did not succeed in this attempt, and what the agent has said about it: a step that claims to be complete without it is not.</summary>
+/// <summary>Tracks an attempt's failed calls and what the agent has declared missing. A step that conceals a failure cannot complete.</summary>
 internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
 {
     private const int MostMissing = 20;
@@ -12,13 +12,13 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
     private readonly Dictionary<string, EffectFailure> open = new(StringComparer.Ordinal);
     private readonly List<string> missing = [];
 
-    /// <summary>How often an effect that has failed for good was asked for in this attempt.</summary>
+    /// <summary>How often this attempt has requested each permanently failed effect.</summary>
     private readonly Dictionary<string, int> asked = new(StringComparer.Ordinal);
 
     /// <summary>Tools that have succeeded in this attempt so far. With parallel calls that depends on timing, so the library tells it to no model.</summary>
     private readonly SortedSet<string> working = new(StringComparer.Ordinal);
 
-    /// <summary>What failed and was not said to be missing.</summary>
+    /// <summary>A failure that the agent has neither handled nor declared as missing.</summary>
     public EffectFailure? Concealed
     {
         get
@@ -42,7 +42,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>A failure of an effect, for the agent.</summary>
+    /// <summary>Creates an effect's failure for the agent, and tracks it as open.</summary>
     public EffectFailure Of(EffectIntent intent, string code, bool retryable, TimeSpan? retryAfter = null, string? detail = null)
     {
         lock (gate)
@@ -57,7 +57,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>It has failed before. The second time the agent asks for the very same it is told that asking again is no way.</summary>
+    /// <summary>Returns the failure of an effect that has failed before. From the second identical request on, it tells the agent not to repeat it.</summary>
     public EffectFailure Again(EffectIntent intent, EffectState known)
     {
         int times;
@@ -77,7 +77,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
             );
     }
 
-    /// <summary>A failure that is no effect's own.</summary>
+    /// <summary>Tracks a failure that belongs to no single effect.</summary>
     public EffectFailure Add(string about, EffectFailure failure)
     {
         lock (gate)
@@ -95,7 +95,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>A call has ended without saying whether it was done, so it may have been the fallback for a failed call.</summary>
+    /// <summary>Notes a call with an unknown outcome, which may have been the fallback for a failed call.</summary>
     public void MayHaveActed()
     {
         lock (gate)
@@ -104,7 +104,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>The agent goes on with a result, of this attempt or of an earlier one.</summary>
+    /// <summary>Notes that the agent continues with a result, from this attempt or an earlier one.</summary>
     public void Rely(EffectState state)
     {
         lock (gate)
@@ -117,7 +117,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         }
     }
 
-    /// <summary>The agent goes on without what has failed, and says what its result lacks.</summary>
+    /// <summary>Records that the agent continues without the failed call, and what its result lacks.</summary>
     public void Miss(string what, EffectFailure? failure)
     {
         lock (gate)
@@ -163,7 +163,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         ReferenceEquals(one, other)
         || (one.Key is not null && one.Key == other.Key && (one.Code == other.Code || one.Code == ReasonCode.DuplicateFailure));
 
-    /// <summary>The answer rests on nothing that has failed.</summary>
+    /// <summary>Clears the open failures, because an abstention or a recusal depends on none of them.</summary>
     public void Excuse()
     {
         lock (gate)

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The step's journal as one attempt writes it. What an agent takes from its context waits here and goes with the next record: before that nothing outside can depend on
-/// it.
+/// The step's journal as one attempt writes it. Values that the agent takes from its context are buffered and written with the next record, because
+/// nothing external can depend on them before that.
 /// </summary>
 internal sealed class StepJournal(SessionSettings settings, IEffectJournal journal)
 {
@@ -14,7 +14,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;
 
-    /// <summary>Throws when this process may be taken for dead by now: looked at last before a call.</summary>
+    /// <summary>Throws if the lease may have expired. This is the last check before a call.</summary>
     public void ThrowIfLost() => journal.ThrowIfLost();
 
     public Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) => journal.LoadAsync(cancellationToken);
@@ -31,7 +31,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     public Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard) =>
         journal.HolderAsync(guard, CancellationToken.None);
 
-    /// <summary>Written with the next record, or at the attempt's end.</summary>
+    /// <summary>Buffers a record until the next append or the end of the attempt.</summary>
     public void AddLater(JournalRecord record)
     {
         lock (gate)
@@ -60,7 +60,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         }
     }
 
-    /// <summary>Writes what waits, before the step's answer says something that rests on it.</summary>
+    /// <summary>Writes the buffered records, which the step's reply may depend on.</summary>
     public async Task FlushAsync()
     {
         if (Take() is { Count: > 0 } records)
@@ -86,7 +86,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             ArgsHash = intent.ArgsHash,
         };
 
-    /// <summary>Something the agent took, said or was told.</summary>
+    /// <summary>Builds a record of a value that the agent took, declared or received.</summary>
     public JournalRecord Decision(string kind, string value) =>
         Blank(JournalKind.Decision) with
         {
@@ -94,7 +94,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             Detail = Text.Bounded(value, 500),
         };
 
-    /// <summary>What people may read of words that tell what a voter thinks: nothing, the journal has a view and votes are sealed until the ballot closes.</summary>
+    /// <summary>Hides text that reveals a voter's opinion: people can read the journal's view, and votes are sealed until the ballot closes.</summary>
     public string Sealed(string words) => settings.Order is not VoteOrder ? words : "sealed";
 
     private List<JournalRecord> Take()

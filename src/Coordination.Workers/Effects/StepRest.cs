@@ -2,12 +2,12 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>Whether a step that ends with an error only has to wait.</summary>
+/// <summary>Decides whether an error suspends the step for a backoff instead of failing it.</summary>
 internal static class StepRest
 {
     /// <summary>
-    /// A call may be made again later, or the agent's own code was refused by a target that has said when to come again. Null: the step has failed. What undoing waits for the
-    /// run has to know: it does not hold its end for it.
+    /// Returns the backoff if a call may be retried later, or if a target refused the agent's own request with <c>Retry-After</c>; null if the step
+    /// has failed. A compensation never backs off here: the run must learn of its failure, because the run does not delay its end for it.
     /// </summary>
     public static Wait.Backoff? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
     {
@@ -22,7 +22,7 @@ internal static class StepRest
             || SdkErrors.CauseWithStatus(error) is null
             || FailureClassifier.Classify(error, options).Class != FailureClass.Transient
                 ? (null, "")
-            // Longer from time to time: a target that asks for a second for ever is not called each second for ever.
+            // The delay grows with every resume, so that a target that always asks for one second is not called every second forever.
             : (
                 TargetWishes.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
                 "a service that it calls asked it to retry later"

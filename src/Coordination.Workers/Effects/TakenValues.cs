@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Time, ids and random numbers an agent takes from its context: a later attempt gets the same, in the same order. A replay skips finished effects and runs
-/// parallel branches in another order, so there is more than one sequence. Each effect and each tool call has its own. Elsewhere a value belongs to the
-/// last call that its branch has made through the context.
+/// The times, ids and random numbers that an agent takes from its context. A later attempt gets the same values in the same order. A replay skips
+/// finished effects and runs parallel branches in another order, so there is more than one sequence. Each effect and each tool call has its own.
+/// Elsewhere a value belongs to the last call that its branch has made through the context.
 /// </summary>
 internal sealed class TakenValues(StepJournal journal, Func<double> random, Suspension suspension)
 {
@@ -47,7 +47,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
         }
     }
 
-    /// <summary>What earlier attempts took is given out again first.</summary>
+    /// <summary>Loads the values of earlier attempts, which are returned before any new one.</summary>
     public void Replay(IEnumerable<JournalRecord> records)
     {
         lock (gate)
@@ -80,7 +80,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
         }
     }
 
-    /// <summary>The branch has made a call more or less than before, or one with other arguments. Its values must stay the same all the same.</summary>
+    /// <summary>Matches values of a branch that has made one call more or fewer than before, or changed its arguments. They must still replay.</summary>
     private bool IsLeftOver(string? sequence)
     {
         var calls = branch.Value;

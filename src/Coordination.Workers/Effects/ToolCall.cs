@@ -4,7 +4,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
-/// <summary>The call of a model that the current code is carrying out, where Microsoft.Extensions.AI invokes the functions.</summary>
+/// <summary>The model's tool call that the current code is executing, when Microsoft.Extensions.AI invokes the functions.</summary>
 internal static class ToolCall
 {
     /// <summary>The same in every replay, because the model's answer is recorded; null outside a tool call.</summary>
@@ -26,7 +26,7 @@ internal static class ToolCall
             : [];
 }
 
-/// <summary>Stands for a text of any length in an id or a journal record.</summary>
+/// <summary>A short hash that stands for a text of any length in an id or a journal record.</summary>
 internal static class Digest
 {
     public static string Of(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 12);

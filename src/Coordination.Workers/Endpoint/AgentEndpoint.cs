@@ -13,12 +13,12 @@ internal sealed class AgentEndpoint(
     TimeProvider time
 ) : IEndpointContribution
 {
-    /// <summary>Where no other process could take an order, so many wait in memory: the way back through the table costs three commits.</summary>
+    /// <summary>In embedded mode no other process can take a command, so this many wait in memory. Queuing one in the table costs three commits.</summary>
     private const int WaitingWhenEmbedded = 256;
 
     public string Name => Wire.AgentEndpoint(agent.Type);
 
-    /// <summary>As many may wait for a slot as run; inline agents run in the delivery itself.</summary>
+    /// <summary>By default as many deliveries may wait for a slot as there are slots. Inline agents run in the delivery itself.</summary>
     public int ConcurrentMessageLimit =>
         agent.Options.Inline ? agent.Options.Concurrency : agent.Options.PrefetchCount ?? agent.Options.Concurrency;
 
@@ -27,7 +27,7 @@ internal sealed class AgentEndpoint(
 
     public bool TakesClaims => true;
 
-    /// <summary>An order becomes a claim. An inline agent does its work in the delivery.</summary>
+    /// <summary>A command only becomes a claim, so it may be handled before its sender commits, unless an inline agent runs in the delivery.</summary>
     bool IEndpointContribution.BeginsEarly(string contract) =>
         !agent.Options.Inline && contract is "step.execute.v1" or "step.compensate.v1";
 

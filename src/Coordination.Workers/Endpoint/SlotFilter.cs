@@ -5,8 +5,8 @@ using MassTransit;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Before a unit of work is opened, waits for a slot for the attempt that an order will start; gives it back when none was started. Without a slot in time the
-/// order goes on and is stored for anyone, and so are those behind it: who begins next is decided when a worker has a free place.
+/// Waits for a slot for a command's attempt before a unit of work is opened, and releases the slot if no attempt starts. If no slot frees up in time,
+/// this command and those behind it are stored for any worker, and the next attempt is chosen when a worker has a free slot.
 /// </summary>
 internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, WorkerOptions options, TimeProvider time)
     : IFilter<ConsumeContext>
@@ -23,7 +23,7 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
         using var slot = isEarly ? TakeFree() : await WaitAsync(context.CancellationToken);
         if (slot is null && isEarly)
         {
-            // Who waits for a slot comes after its sender's commit.
+            // A command that must wait for a slot is delivered after its sender's commit instead.
             return;
         }
 

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// What an arriving message does inside its unit of work: an order becomes a claim (ours, or anybody's when no slot is free) or, for an inline agent, an
-/// answer; a cancellation closes the claim or reaches its owner.
+/// Handles a message inside its unit of work. A command becomes a claim (this worker's, or without an owner if no slot is free) or, for an inline
+/// agent, a reply. A cancellation closes the claim or notifies its owner.
 /// </summary>
 internal sealed class StepIntake(
     ClaimStore claims,
@@ -24,8 +24,8 @@ internal sealed class StepIntake(
 {
     /// <param name="work">The message's unit of work, begun.</param>
     /// <param name="agent">The agent type of the endpoint.</param>
-    /// <param name="step">What to do.</param>
-    /// <param name="envelope">Of the message.</param>
+    /// <param name="step">The command.</param>
+    /// <param name="envelope">The message's envelope.</param>
     /// <param name="slot">A free slot; null when there was none in time.</param>
     /// <param name="cancellationToken">Ends the delivery.</param>
     public async Task AcceptAsync(
@@ -44,7 +44,7 @@ internal sealed class StepIntake(
             return;
         }
 
-        // Before anything the database does: the lease is at least as young as this.
+        // The timestamp precedes all database work, so the lease cannot be older than it.
         var claim = Claim(step with { AgentType = agent.Type }, envelope, default, time.GetTimestamp());
         var row = needs is null ? claims.Insert(work, claim, owned: slot is not null) : claims.InsertAside(work, claim, needs);
         work.OnCommitted(() =>
@@ -86,14 +86,14 @@ internal sealed class StepIntake(
 
         if (step is VoteOrder)
         {
-            // A run orders an attempt once; a ballot may ask for the same vote again.
+            // A run sends an attempt's command once, but a ballot may request the same vote again.
             claims.InsertDone(work, Claim(step with { AgentType = agent.Type }, envelope, now, askedAt));
         }
 
         await AnswerInlineAsync(work, agent, step, envelope, now, cancellationToken);
     }
 
-    /// <summary>Stops an attempt wherever it is; answers for it when nobody carries it out.</summary>
+    /// <summary>Cancels an attempt in any state, and sends its reply if no worker is executing it.</summary>
     public async Task CancelAsync(
         IUnitOfWork work,
         AgentRegistration agent,
@@ -191,7 +191,7 @@ internal sealed class StepIntake(
         }
     }
 
-    /// <summary>Before the answer; where there is one writer, it is this very unit of work, and the answer's bodies go with it.</summary>
+    /// <summary>Stores the reply's bodies before the reply. An embedded database has one writer, this unit of work, so they commit with it.</summary>
     private async Task StoreAsync(IUnitOfWork work, Guid runId, StepAnswer answer, CancellationToken cancellationToken)
     {
         if (!work.Dialect.IsEmbedded)
@@ -206,7 +206,7 @@ internal sealed class StepIntake(
         }
     }
 
-    /// <summary>An order that is answered for and not followed.</summary>
+    /// <summary>Builds a placeholder command for the reply to a cancellation. It is never executed.</summary>
     private static StepOrder Stopped(CancelStep message, AgentRegistration agent, bool undoing) =>
         undoing
             ? new UndoOrder

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Turns what is said about a step into messages to the run, and votes into messages to the ballot.</summary>
+/// <summary>Builds the messages that carry a step's replies to the run, and votes to the ballot.</summary>
 internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity, ILogger<Answers> logger)
 {
-    /// <summary>The answer's message; one that is too large becomes a failure.</summary>
+    /// <summary>Builds the reply's message. A reply that is too large becomes a failure.</summary>
     public OutgoingMessage Of(StepOrder order, Envelope asked, ref StepAnswer answer, AgentRegistration agent)
     {
         try
@@ -24,7 +24,7 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
 
     private OutgoingMessage To(StepOrder order, Envelope asked, AgentRegistration agent, object message) =>
         order is VoteOrder vote
-            // A ballot is no run: its id groups the message and stands in no header.
+            // A ballot is not a run: its id is the message's group id and appears in no header.
             ? ContractOutgoing.To(Wire.BallotsEndpoint, message, envelopes.CausedBy(asked) with { Sender = identity.As(agent.Type) }) with
             {
                 GroupId = vote.BallotId,

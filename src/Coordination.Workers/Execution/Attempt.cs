@@ -2,7 +2,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>A claim being carried out in this process, with what can stop it.</summary>
+/// <summary>A claim that this process is executing, with the timers and the token that can cancel it.</summary>
 internal sealed class Attempt : IDisposable
 {
     private readonly Lock gate = new();
@@ -16,16 +16,16 @@ internal sealed class Attempt : IDisposable
     private bool ended;
     private bool answered;
 
-    /// <param name="agent">Who carries it out.</param>
-    /// <param name="claim">The right to do so.</param>
-    /// <param name="leaseTtl">How long the database keeps the claim for us after each renewal.</param>
-    /// <param name="time">The process' monotonic clock: it measures spans, never moments.</param>
+    /// <param name="agent">The agent that executes the attempt.</param>
+    /// <param name="claim">The claim on the attempt.</param>
+    /// <param name="leaseTtl">How long the lease lasts after each renewal.</param>
+    /// <param name="time">The process's monotonic clock, used only for durations.</param>
     public Attempt(AgentRegistration agent, StepClaim claim, TimeSpan leaseTtl, TimeProvider time)
     {
         Agent = agent;
         Claim = claim;
         this.time = time;
-        // Stop before others may start: 5 s for a lease of 30 s, less for shorter ones.
+        // Stop before another worker may take over: 5 s early for a lease of 30 s, less for shorter ones.
         renewedAt = claim.AskedAt;
         trusted = leaseTtl - Min(TimeSpan.FromSeconds(5), leaseTtl / 6);
         lease = new CancellationTokenSource(Positive(trusted - time.GetElapsedTime(claim.AskedAt)), time);
@@ -36,7 +36,7 @@ internal sealed class Attempt : IDisposable
 
     public StepClaim Claim { get; }
 
-    /// <summary>Ends when the agent and the answer are done with; shutdown waits for it.</summary>
+    /// <summary>Completes when the agent has ended and the reply is settled. Shutdown waits for it.</summary>
     public Task Completion { get; set; } = Task.CompletedTask;
 
     public CancellationToken Stopped => stop.Token;
@@ -52,9 +52,7 @@ internal sealed class Attempt : IDisposable
         }
     }
 
-    /// <summary>
-    /// Whether others may carry it out by now. Reckoned, not remembered: a process that was frozen wakes up before its timers do.
-    /// </summary>
+    /// <summary>Whether another worker may have taken over. It is computed on every read, because a frozen process resumes before its timers fire.</summary>
     public bool IsLost
     {
         get
@@ -68,7 +66,7 @@ internal sealed class Attempt : IDisposable
         }
     }
 
-    /// <summary>The claim is closed by our answer: nobody else can have it any more.</summary>
+    /// <summary>Notes that this worker's reply has closed the claim, so it can no longer be taken over.</summary>
     public void Answered()
     {
         lock (gate)
@@ -90,9 +88,9 @@ internal sealed class Attempt : IDisposable
         }
     }
 
-    /// <summary>Stops the attempt when its time is up, after so long.</summary>
-    /// <param name="remaining">From now.</param>
-    /// <param name="leftAsync">What is left after all when it seems to be up: a stop may have held the attempt up.</param>
+    /// <summary>Sets the timer that cancels the attempt when it times out.</summary>
+    /// <param name="remaining">The time until the timeout.</param>
+    /// <param name="leftAsync">Returns the time that is still left when the timer fires, because a stop may have paused the attempt.</param>
     public void LimitTo(TimeSpan remaining, Func<Task<TimeSpan>> leftAsync)
     {
         lock (gate)
@@ -114,7 +112,7 @@ internal sealed class Attempt : IDisposable
     {
         if (await leftAsync() is { Ticks: > 0 } left)
         {
-            // As long as the stop lasts that stays the same, however little it is.
+            // The remaining time does not shrink while the stop lasts, so a minimum interval prevents a busy loop.
             LimitTo(left > KnownStops.Fresh ? left : KnownStops.Fresh, leftAsync);
         }
         else
@@ -123,7 +121,7 @@ internal sealed class Attempt : IDisposable
         }
     }
 
-    /// <summary>Fires the agent's token. A lost lease overrules other causes: it forbids every write.</summary>
+    /// <summary>Fires the agent's token. A lost lease overrides other causes, because it forbids every write.</summary>
     public void Stop(StopCause why)
     {
         lock (gate)
@@ -140,11 +138,11 @@ internal sealed class Attempt : IDisposable
             cause = why;
         }
 
-        // Not here and now: callbacks of the agent's code must not run on the thread that renews leases.
+        // Cancel asynchronously: the agent's callbacks must not run on the thread that renews leases.
         _ = stop.CancelAsync();
     }
 
-    /// <summary>From now on nothing stops it: the answer is being given, or there will be none.</summary>
+    /// <summary>Ends the timers. Nothing cancels the attempt after this: its reply is being sent, or there will be none.</summary>
     public void Dispose()
     {
         lock (gate)

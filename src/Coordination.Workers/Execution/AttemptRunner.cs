@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The life of a claimed attempt in this process:
-/// 1. the claim is committed, the delivery is acknowledged; nothing but the lease row says that we work;
+/// Runs a claimed attempt in this process:
+/// 1. the claim is committed and the delivery is acknowledged; only the lease shows that the attempt is running;
 /// 2. the agent runs; timeout, cancellation, a lost lease and shutdown fire its token;
-/// 3. the answer and the closing of the claim are one transaction, guarded by owner and epoch: a worker that was taken for dead writes nothing;
-/// 4. while the database is away the answer is tried again, as long as the lease is good;
-/// 5. at shutdown the claim is handed back instead, so that another process resumes at once;
-/// 6. what has to wait for longer than some seconds is handed back until then.
+/// 3. one transaction sends the reply and closes the claim, guarded by owner and epoch, so a fenced worker writes nothing;
+/// 4. while the database is unavailable, the reply is retried for as long as the lease lasts;
+/// 5. at shutdown the claim is released instead, so that another process resumes at once;
+/// 6. an attempt that must wait for more than a few seconds is suspended.
 /// </summary>
 internal sealed class AttemptRunner(
     StepExecutor executor,
@@ -35,7 +35,7 @@ internal sealed class AttemptRunner(
     public void Start(AgentRegistration agent, StepClaim claim)
     {
         claim = claim with { AgentOwner = agent.Options.Owner };
-        // While it stood still its run's deadline did, too.
+        // The time for which stops paused the attempt extends its run's deadline.
         if (claim.Envelope.Deadline is { } deadline && stops.Stops is { Count: > 0 } known)
         {
             var moved = deadline + StopRules.Stood(known, claim.Places + claim.HeldPlaces, claim.Envelope.SentAt, claim.ClaimedAt);
@@ -52,7 +52,7 @@ internal sealed class AttemptRunner(
             return;
         }
 
-        // The trace and everything else ambient of the caller ends with the delivery; the attempt has its own.
+        // The caller's trace and other ambient state end with the delivery; the attempt has its own.
         attempt.Completion = Detached.Run(() => RunAsync(attempt));
     }
 
@@ -77,7 +77,7 @@ internal sealed class AttemptRunner(
         }
         catch (Exception exception)
         {
-            // Nothing above may throw; should it, the lease runs out and the attempt is taken over.
+            // Nothing above should throw. If it does, the lease expires and another worker takes over.
             logger.AttemptBroken(exception, agent.Type, order.StepId, order.RunId, order.Attempt);
         }
         finally
@@ -155,7 +155,7 @@ internal sealed class AttemptRunner(
                     : TimeSpan.Zero
         );
         var session = effects.Open(attempt);
-        // Its own thread: an agent that blocks must not keep us from answering for it.
+        // Run on another thread, so that an agent that blocks cannot keep the worker from replying.
         var execution = Task.Run(() =>
             executor.ExecuteAsync(
                 agent,
@@ -203,7 +203,7 @@ internal sealed class AttemptRunner(
 
     private const string Deaf = "The agent ignored its cancellation token and is still running. Its worker ended the attempt.";
 
-    /// <summary>False when the agent still runs the grace time after its token has fired.</summary>
+    /// <summary>Returns false if the agent is still running when the grace period after its cancellation is over.</summary>
     private async Task<bool> EndsInTimeAsync(Task execution, CancellationToken stopped)
     {
         await Task.WhenAny(execution, Task.Delay(Timeout.InfiniteTimeSpan, time, stopped));
@@ -239,12 +239,12 @@ internal sealed class AttemptRunner(
             }
             catch (GuardFailedException)
             {
-                // A commit whose end we did not see may have been ours.
+                // An earlier commit with an unknown outcome may have closed the claim.
                 return unknown && await claims.IsClosedAsync(attempt.Claim, CancellationToken.None) ? answer.Outcome : Fenced(attempt);
             }
             catch (Exception exception) when (SqlErrors.Classify(exception) == SqlError.InvalidValue && !replaced)
             {
-                // No repetition helps, and the run would wait for as long as this worker lives.
+                // No retry can succeed, and the run would wait for as long as this worker lives.
                 replaced = true;
                 var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result could not be stored.");
                 answer = StepExecutor.Fail(logger, attempt.Agent, attempt.Claim.Order, verdict, exception);
@@ -261,7 +261,7 @@ internal sealed class AttemptRunner(
         return Fenced(attempt);
     }
 
-    /// <summary>For anyone, or for those who can do what this worker cannot.</summary>
+    /// <summary>Releases the claim to any worker or, if this worker is incompatible, to a compatible one.</summary>
     private async Task<string> HandBackAsync(Attempt attempt, Wait.CompatibleWorker? needs)
     {
         var order = attempt.Claim.Order;
@@ -341,7 +341,7 @@ internal sealed class AttemptRunner(
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            // A sign of life that cannot be stored is not worth the attempt.
+            // A lost progress report must not fail the attempt.
             logger.ProgressLost(exception, step.StepId, step.RunId);
         }
     }

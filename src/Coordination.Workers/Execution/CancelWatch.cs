@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Stops attempts of this process that their run does not want any more. The run says so in the claim itself, so that it is heard whatever waits in a queue. And looks
-/// after what stopped attempts, of any process, have left in doubt.
+/// Polls for attempts of this process that their run has cancelled. The run flags the claim itself, so a queue backlog cannot delay the cancellation.
+/// Also marks as in doubt the unfinished effects of cancelled attempts of any process.
 /// </summary>
 internal sealed class CancelWatch(
     ClaimStore claims,
@@ -52,7 +52,7 @@ internal sealed class CancelWatch(
         }
     }
 
-    /// <summary>False when the database could not be asked.</summary>
+    /// <summary>Polls once. Returns false if the database could not be queried.</summary>
     internal async Task<bool> LookAsync(CancellationToken cancellationToken)
     {
         if (running.Count == 0)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>The journal of a claimed attempt, in the database. Every append holds the claim; an append whose commit got no answer is looked up.</summary>
+/// <summary>The database journal of a claimed attempt. Every append locks the claim. An append whose commit has an unknown outcome is looked up.</summary>
 internal sealed class ClaimJournal(
     Attempt attempt,
     IUnitOfWorkFactory units,
@@ -23,7 +23,7 @@ internal sealed class ClaimJournal(
 {
     private const string UniqueViolation = "23505";
 
-    /// <summary>Larger results are stored beside the journal.</summary>
+    /// <summary>Larger results are stored externally, by reference.</summary>
     private const int MostInJournal = 1024 * 1024;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
@@ -58,7 +58,7 @@ internal sealed class ClaimJournal(
     public Task<byte[]?> ReadAsync(BodyReference result) =>
         CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Order.RunId, result, CancellationToken.None));
 
-    /// <summary>A result that begins like the name of one is stored beside the journal, too, whatever its size: what begins so there is a name.</summary>
+    /// <summary>Whether a result starts with the body-reference prefix. Such a result is stored externally, so it cannot be mistaken for a reference.</summary>
     private static bool LooksNamed(JournalRecord record) =>
         record is { Key: not null, Result: { } result } && result.AsSpan().StartsWith("{\"coordination:body\":"u8);
 
@@ -90,7 +90,7 @@ internal sealed class ClaimJournal(
         }
         catch (Exception error) when (error is not (OperationCanceledException or FailpointException))
         {
-            // It was done: a result that cannot be kept must not make it look as if it was not.
+            // The effect happened, so a result that cannot be stored must not make it look failed.
             logger.ResultNotKept(error, record.Tool, Claim.Order.StepId, Claim.Order.RunId, reference.Bytes);
             return record with { Result = null, Detail = $"its result of {reference.Bytes:N0} bytes could not be stored" };
         }
@@ -121,7 +121,7 @@ internal sealed class ClaimJournal(
     {
         var unknown = false;
         var intent = records.FirstOrDefault(record => record.Kind == JournalKind.Intent);
-        // The commit would be refused, too, and others with it that are in its group.
+        // Fail early: the commit would be refused too, along with the other commits in its group.
         if (intent is not null && stops.Stops.Count > 0 && stops.Holding(Claim.Places + intent.CallPlaces) is { } known)
         {
             throw SuspendSignal.ForStop(known);
@@ -171,7 +171,7 @@ internal sealed class ClaimJournal(
             }
             catch (DbException error) when (error.SqlState == UniqueViolation)
             {
-                // Another step of the run took the number.
+                // Another step of the run took the sequence number.
             }
             catch (Exception error) when (error is not OperationCanceledException && !IsPermanent(error))
             {
@@ -202,7 +202,7 @@ internal sealed class ClaimJournal(
         }
     }
 
-    /// <summary>A stop under the name that the model gives in its answers, which the journal and the metrics show.</summary>
+    /// <summary>Finds a stop that names the model as its responses do, which is the name that the journal and the metrics show.</summary>
     private Task<FleetStop?> HoldingByAnswerNameAsync(JournalRecord intent) =>
         CertainlyAsync(async () =>
         {
@@ -255,7 +255,7 @@ internal sealed class ClaimJournal(
 
     private static bool IsPermanent(Exception error) => SqlErrors.Classify(error) is SqlError.InvalidValue or SqlError.Setup;
 
-    /// <summary>Whether the last of the records, which is told apart by its time and writer, is in the journal.</summary>
+    /// <summary>Whether the last of the records, identified by its time and writer, is in the journal.</summary>
     private async Task<bool> IsStoredAsync(IReadOnlyList<JournalRecord> records)
     {
         var last = records[^1];
@@ -264,7 +264,7 @@ internal sealed class ClaimJournal(
         );
     }
 
-    /// <summary>Reads, as long as it takes and the claim is ours.</summary>
+    /// <summary>Retries a read until it succeeds or the claim is lost.</summary>
     private async Task<T> CertainlyAsync<T>(Func<Task<T>> read)
     {
         for (var pause = FirstPause; ; pause = Backoff.After(1, pause, LongestPause))
@@ -276,7 +276,7 @@ internal sealed class ClaimJournal(
             }
             catch (Exception error) when (error is DbException or TimeoutException or IOException && !IsPermanent(error))
             {
-                // A guess would be wrong half of the time.
+                // Retry, because a guessed result could be wrong either way.
                 await Task.Delay(pause * (0.5 + jitter()), time, CancellationToken.None);
             }
         }

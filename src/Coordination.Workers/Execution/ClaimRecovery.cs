@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Takes over claims that nobody carries out (their worker died, handed them back, had no slot or could not do them). One look for all agent types of the process, so that an idle
-/// one asks once a second; then each type on its own: a takeover waits for its slot in line with new deliveries, so that neither starves the other.
+/// Takes over claims that no worker is executing (their worker crashed, released them, had no slot or was incompatible). One poll covers all agent types, so that an idle
+/// process queries once a second. Each type then recovers separately. A takeover queues for its slot with new deliveries, so that neither starves the other.
 /// </summary>
 internal sealed class ClaimRecovery(
     IEnumerable<AgentRegistration> agents,
@@ -52,7 +52,7 @@ internal sealed class ClaimRecovery(
                 var available = free.Count == 0 ? [] : await claims.AvailableAsync(free, cancellationToken);
                 if (wasAway)
                 {
-                    // Others were cut off as well, and come back at this moment: what they give up or renew is not taken for a dead worker's.
+                    // Other workers lost the database too and are reconnecting. Let them renew or release their claims, so that these do not count as crashes.
                     wasAway = false;
                     await PauseAsync(options.LeaseTtl / 6, cancellationToken);
                     continue;
@@ -86,14 +86,14 @@ internal sealed class ClaimRecovery(
                 break;
             }
 
-            // Jitter, so that many processes do not ask at the same moment; longer while the database is away.
+            // Jitter keeps processes from polling together. The interval grows while the database is unavailable.
             await Task.WhenAny(
                 Volatile.Read(ref woken).Task,
                 PauseAsync(Backoff.After(failures, options.PollInterval, TimeSpan.MaxValue) * (0.75 + jitter() / 2), cancellationToken)
             );
             if (woken.Task.IsCompleted)
             {
-                // What wakes from here on is seen after the look that comes now.
+                // A wake-up from here on triggers another poll after the next one.
                 Volatile.Write(ref woken, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             }
         }
@@ -113,7 +113,7 @@ internal sealed class ClaimRecovery(
         }
         catch (OperationCanceledException)
         {
-            // The process ends.
+            // The process is shutting down.
         }
     }
 
@@ -172,7 +172,7 @@ internal sealed class ClaimRecovery(
                 logger.TakenOver(agent.Type, claim.Order.StepId, claim.Order.RunId, claim.Epoch, claim.Crashes);
                 metrics.Recovered(agent.Type);
                 started++;
-                // From here on the attempt gives back the slot, and the suspects' place if it has it.
+                // From here on the attempt releases the slot and, if it is a suspect, the suspects' lock.
                 entered &= !claim.Alone;
                 runner.Start(agent, claim);
             }

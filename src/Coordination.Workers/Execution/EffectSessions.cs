@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Opens the session of effects of an attempt.</summary>
+/// <summary>Opens the effect session of an attempt.</summary>
 internal sealed class EffectSessions(
     IUnitOfWorkFactory units,
     JournalStore journal,
@@ -58,7 +58,7 @@ internal sealed class EffectSessions(
             new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, models, time, jitter, logger)
         )
         {
-            // A vote is asked for again after an extension, perhaps when its first claim is cleaned away.
+            // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.
             MayHaveHistory = claim.Epoch > 1 || claim.Order.Attempt > 1 || claim.Order is not CarryOutOrder,
         };
     }

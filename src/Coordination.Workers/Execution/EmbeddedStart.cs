@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Embedded mode has one process: whatever an earlier one held when it ended is available at once, not only after its lease. Done once, before anything is
-/// taken over.
+/// Embedded mode has one process, so the previous process's claims are released at once, without waiting for their leases. This happens once, before
+/// any takeover.
 /// </summary>
 internal sealed class EmbeddedStart(IUnitOfWorkFactory units, ClaimStore claims, TimeProvider time, ILogger<EmbeddedStart> logger)
     : IDisposable
@@ -14,7 +14,7 @@ internal sealed class EmbeddedStart(IUnitOfWorkFactory units, ClaimStore claims,
     private readonly SemaphoreSlim once = new(1, 1);
     private bool released = !units.Dialect.IsEmbedded;
 
-    /// <summary>Returns when it is done; tries until then.</summary>
+    /// <summary>Releases the claims, and retries until that succeeds.</summary>
     public async Task ReleasedAsync(CancellationToken cancellationToken)
     {
         if (released)

@@ -1,22 +1,22 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// After the end of a stop the steps go on that it has held: a few at first, twice as many at each look. Which they are the database tells, by the stops in force at that moment.
-/// Deadlines of claims that are taken over are those of today.
+/// Resumes paused steps after their stop has ended: a few at first, then twice as many at each poll. The database selects them by the stops in force
+/// at that moment. Claims that are taken over get their runs' current deadlines.
 /// </summary>
 internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
 {
     private const int First = 20;
     private const int Most = 5_000;
 
-    /// <summary>So long after the end of a stop some step may still be about to rest for it: its commit was under way, or its process knew no better.</summary>
+    /// <summary>For this long after a stop ends, a step may still be suspended for it: its commit was in flight, or its process had stale stops.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
     private int ends;
     private int next = First;
     private bool mayHoldMore = true;
 
-    /// <summary>To be called at every look for work; asks the database for steps only for a while after the end of a stop, and at the start of the process.</summary>
+    /// <summary>Call this at every poll. It queries for paused steps only at startup and for a while after a stop has ended.</summary>
     public async Task ReleaseAsync(CancellationToken cancellationToken)
     {
         await stops.RefreshAsync(KnownStops.Fresh, cancellationToken);
@@ -35,7 +35,7 @@ internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
     }
 
     /// <summary>
-    /// The claims with their runs' deadlines, where a stop may have moved these on since the orders were sent: a run stands still for the sake of those, too, that it has called.
+    /// Adds their runs' current deadlines to the claims, if a stop may have extended these since the commands were sent. A run is also paused while its child runs are.
     /// </summary>
     public async Task<IReadOnlyList<StepClaim>> InTimeAsync(IReadOnlyList<StepClaim> taken, CancellationToken cancellationToken)
     {
@@ -55,7 +55,7 @@ internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
         }
         catch (Exception)
         {
-            // They are ours already: to leave them now would look like a crash.
+            // This worker already owns the claims, and abandoning them would look like a crash.
             return taken;
         }
     }

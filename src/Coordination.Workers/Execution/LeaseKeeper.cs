@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Renews the leases of all running attempts of this process, every third of their time, in one statement. A claim missing from the answer belongs to
-/// somebody else; a renewal that keeps failing ends with each attempt's own lease timer, before others may start.
+/// Renews the leases of all running attempts of this process in one statement, after each third of the lease time. A claim that is missing from the
+/// result is lost. If renewals keep failing, each attempt's own lease timer stops it before another worker may take over.
 /// </summary>
 internal sealed class LeaseKeeper(
     ClaimStore claims,
@@ -25,7 +25,7 @@ internal sealed class LeaseKeeper(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            // Failing, it asks again sooner: the lease goes on ageing.
+            // Retry sooner after a failure, because the leases keep expiring.
             var calm = failingSince is null && running.GivenUp.IsEmpty;
             await Task.Delay(calm ? options.LeaseTtl / 3 : options.LeaseTtl / 12, time, stoppingToken);
             await RenewAsync(stoppingToken);
@@ -61,7 +61,7 @@ internal sealed class LeaseKeeper(
         }
     }
 
-    /// <summary>Whoever takes over what was given up here need not think that this process has died with it.</summary>
+    /// <summary>Clears the owner of abandoned claims, so that their takeover does not count as a crash of this process.</summary>
     internal async Task DisownAsync(CancellationToken cancellationToken)
     {
         try

@@ -17,7 +17,7 @@ internal sealed class ProgressReports(long epoch, Func<ProgressReport, Cancellat
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ProgressReport newest = new(null, null, epoch << 32);
 
-    /// <summary>Stores what waits, interval by interval; null while the next report may be stored at once.</summary>
+    /// <summary>The task that stores the waiting report after each interval; null while the next report may be stored at once.</summary>
     private Task? sending;
 
     public Task ReportAsync(int? percent, string? note, CancellationToken cancellationToken)
@@ -81,7 +81,7 @@ internal sealed class ProgressReports(long epoch, Func<ProgressReport, Cancellat
             }
 
             interval = Task.Delay(Interval, time, CancellationToken.None);
-            // Nobody awaits this report. A lost lease stops the attempt through its token.
+            // No caller awaits this report. A lost lease stops the attempt through its token.
             await store(sent, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

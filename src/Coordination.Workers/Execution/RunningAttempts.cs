@@ -2,20 +2,20 @@ using System.Collections.Concurrent;
 
 namespace Coordination.Workers;
 
-/// <summary>The attempts this process carries out at the moment.</summary>
+/// <summary>The attempts that this process is executing.</summary>
 internal sealed class RunningAttempts
 {
-    // By epoch too: a claim lost and taken over again by this very process runs beside what is left of its first life.
+    // The key includes the epoch: this process may take over a claim that it lost while the earlier execution is still running.
     private readonly ConcurrentDictionary<(Guid Claim, long Epoch), Attempt> attempts = new();
 
-    /// <summary>Claims that could not be renewed in time and were given up here. Until somebody takes them over they bear this process' name.</summary>
+    /// <summary>Claims that this process abandoned because it could not renew them. They name it as their owner until disowned or taken over.</summary>
     public ConcurrentQueue<StepClaim> GivenUp { get; } = new();
 
     public int Count => attempts.Count;
 
     public IReadOnlyList<Attempt> All => [.. attempts.Values];
 
-    /// <summary>False when it runs here already.</summary>
+    /// <summary>Returns false if the attempt is already running here.</summary>
     public bool TryAdd(Attempt attempt) => attempts.TryAdd(Key(attempt), attempt);
 
     public void Remove(Attempt attempt) => attempts.TryRemove(Key(attempt), out _);

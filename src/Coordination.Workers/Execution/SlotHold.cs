@@ -8,7 +8,7 @@ internal sealed class SlotHold(Slots slots) : IDisposable
     /// <summary>Passes the slot to the attempt that starts; false when the delivery has ended.</summary>
     public bool TryPassOn() => Interlocked.CompareExchange(ref state, 1, 0) == 0;
 
-    /// <summary>Gives the slot back unless it was passed on.</summary>
+    /// <summary>Releases the slot unless it was passed on.</summary>
     public void Dispose()
     {
         if (Interlocked.CompareExchange(ref state, 2, 0) == 0)

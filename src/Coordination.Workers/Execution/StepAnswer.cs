@@ -7,19 +7,19 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>A message of a worker about an attempt, and the name of its outcome for metrics and logs.</summary>
+/// <summary>A worker's reply about an attempt, and the name of its outcome for metrics and logs.</summary>
 internal sealed record StepAnswer(object Message, string Outcome)
 {
-    /// <summary>Larger outputs travel beside their message.</summary>
+    /// <summary>Larger outputs are stored outside their message.</summary>
     private const int MostOutput = 192 * 1024;
 
-    /// <summary>What stays in the message of those.</summary>
+    /// <summary>How many bytes of such an output stay in the message.</summary>
     private const int MostOfLarge = 64 * 1024;
 
-    /// <summary>What the message refers to, by its hash: to be stored before it.</summary>
+    /// <summary>The bodies that the message references, by hash. They must be stored before it is sent.</summary>
     public IReadOnlyDictionary<string, byte[]> Bodies { get; private init; } = ImmutableDictionary<string, byte[]>.Empty;
 
-    /// <summary>The same with the large parts of the output beside the message.</summary>
+    /// <summary>Returns the reply with the large parts of its output replaced by body references.</summary>
     public StepAnswer Light()
     {
         if (Message is not StepCompleted done)
@@ -38,7 +38,7 @@ internal sealed record StepAnswer(object Message, string Outcome)
         return this with { Message = done with { Output = output }, Bodies = parts.Bodies };
     }
 
-    /// <summary>The same, telling how long the worker had the attempt. A vote tells nothing of its voter.</summary>
+    /// <summary>Adds the time that the worker spent on the attempt. A vote reveals nothing about its voter, so it stays unchanged.</summary>
     public StepAnswer After(TimeSpan worked)
     {
         var ms = (long)worked.TotalMilliseconds;
@@ -85,7 +85,7 @@ internal sealed record StepAnswer(object Message, string Outcome)
     public static StepAnswer Voted(AgentRegistration agent, VoteOrder order, VoteAnswer answer) =>
         new(Votes.Signed(agent, Votes.Of(agent, order, answer)), "completed");
 
-    /// <summary>A voter that fails abstains and says so; what went wrong stays here.</summary>
+    /// <summary>Builds the abstention of a voter that failed. It gives a reason code and an incident id; the error's details stay in the worker.</summary>
     public static StepAnswer Abstained(AgentRegistration agent, VoteOrder order, Verdict verdict, string incidentId) =>
         new(
             Votes.SignedIfPossible(
@@ -123,7 +123,7 @@ internal sealed record StepAnswer(object Message, string Outcome)
             verdict.Class
         );
 
-    /// <summary>None yet: the attempt says how far it is.</summary>
+    /// <summary>Builds a progress report, which does not end the attempt.</summary>
     public static StepAnswer Progress(StepOrder order, ProgressReport report) =>
         new(
             new StepProgress

@@ -1,14 +1,14 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// Attempts whose owners have vanished more than once: one of them may be what ends its process. Each process carries out one at a time, so that the
-/// others, which only ran beside it, come to their end instead of counting its crashes as theirs.
+/// Isolates attempts that have lost their owner more than once, because one of them may be crashing its process. Each process executes one at a time,
+/// so that those which only ran beside the culprit can finish instead of sharing its crash count.
 /// </summary>
 internal sealed class Suspects
 {
     private int busy;
 
-    /// <summary>False when one is being carried out here.</summary>
+    /// <summary>Returns false if this process is already executing a suspect.</summary>
     public bool TryEnter() => Interlocked.CompareExchange(ref busy, 1, 0) == 0;
 
     public void Leave() => Volatile.Write(ref busy, 0);

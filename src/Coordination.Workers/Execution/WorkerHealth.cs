@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Health check <c>agents</c>: unhealthy when leases cannot be renewed for so long that running work is lost, or when agents that do not stop hold every place of their
-/// type: only a restart frees those.
+/// Health check <c>agents</c>. It is unhealthy when lease renewals have failed for so long that running work is lost, or when agents that ignore
+/// cancellation hold every slot of their type. Only a restart frees those slots.
 /// </summary>
 internal sealed class WorkerHealth(
     IEnumerable<AgentRegistration> agents,

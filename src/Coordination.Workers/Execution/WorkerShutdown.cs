@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The end of a worker process, while bus and lease renewal still run:
-/// 1. no new work is taken; what arrives is stored for others;
-/// 2. running agents may finish within the grace time;
-/// 3. the rest is cancelled and handed back. Shutdown never fails a step.
+/// Shuts a worker down gracefully, while the bus and lease renewal still run:
+/// 1. the worker accepts no new work, and stores arriving commands for other workers;
+/// 2. running agents may finish within the grace period;
+/// 3. the remaining attempts are cancelled and their claims released. Shutdown never fails a step.
 /// </summary>
 internal sealed class WorkerShutdown(
     RunningAttempts running,
@@ -29,7 +29,7 @@ internal sealed class WorkerShutdown(
         logger.Stopping(attempts.Count, options.ShutdownGrace.TotalSeconds);
         await WaitAsync(attempts, options.ShutdownGrace, cancellationToken);
 
-        // Deliveries that were under way may have started more.
+        // Deliveries in flight may have started more attempts.
         attempts = running.All;
         foreach (var attempt in attempts)
         {

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>Says that this process takes no more work because it ends.</summary>
+/// <summary>Signals that this process is shutting down and accepts no more work.</summary>
 internal sealed class WorkerStop : IDisposable
 {
     private readonly CancellationTokenSource source = new();

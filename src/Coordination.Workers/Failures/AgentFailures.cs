@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Thrown by an agent: the step cannot succeed, whatever is tried again (bad input, not found, forbidden, a business rule). Its detail travels,
-/// cut to 500 characters and without control characters.
+/// An agent throws this when no retry can make the step succeed (bad input, not found, forbidden, a business rule). The run receives the detail, cut
+/// to 500 characters and without control characters.
 /// </summary>
 /// <param name="detail">For a person to read; no secrets.</param>
 /// <param name="reasonCode">One of the contracts' reason codes; null: <c>NON_RETRYABLE</c>.</param>
@@ -15,11 +15,11 @@ public sealed class PermanentFailure(string detail, string? reasonCode = null) :
     /// <summary>One of the contracts' reason codes, or null.</summary>
     public string? ReasonCode { get; } = reasonCode;
 
-    /// <summary>The input could not be read; the agent was not asked.</summary>
+    /// <summary>The input could not be deserialized, so the agent was not called.</summary>
     internal bool IsUnread { get; init; }
 }
 
-/// <summary>Thrown by an agent: it may succeed later. The step's retry policy decides when. Its detail travels as that of <see cref="PermanentFailure"/>.</summary>
+/// <summary>An agent throws this when a retry may succeed; the step's retry policy decides when. The detail is sent as for <see cref="PermanentFailure"/>.</summary>
 /// <param name="detail">For a person to read; no secrets.</param>
 /// <param name="reasonCode">One of the contracts' reason codes; null: <c>DEGRADED</c>.</param>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: throw new TransientFailure(...).")]
@@ -28,11 +28,11 @@ public sealed class TransientFailure(string detail, string? reasonCode = null) :
     /// <summary>One of the contracts' reason codes, or null.</summary>
     public string? ReasonCode { get; } = reasonCode;
 
-    /// <summary>No other attempt, or inside an effect no other call, before this time has passed (what the target asked for).</summary>
+    /// <summary>The minimum delay that the target requested before the next attempt or, inside an effect, the next call.</summary>
     public TimeSpan? RetryAfter { get; init; }
 }
 
-/// <summary>Ends an attempt because an answer is needed first; made by <see cref="AgentContext.AskPerson{T}"/>. The attempt is suspended even if the agent catches it.</summary>
+/// <summary>Thrown by <see cref="AgentContext.AskPerson{T}"/> when a question has no answer yet. The attempt is suspended even if the agent catches it.</summary>
 public sealed class InputRequiredException : Exception
 {
     internal InputRequiredException(string questionId, string question, JsonNode? answerSchema, TimeSpan? openFor)

@@ -4,17 +4,17 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>
-/// An effect, read or model call did not succeed, after everything that may be tried below the agent was tried. A structured answer: an agent reads
-/// <see cref="Code"/> and <see cref="Retryable"/> and says what is missing (<see cref="AgentContext.Missing"/>), or lets it pass and the step fails with it.
+/// Thrown when an effect, read or model call has failed and the library may not retry it now. An agent either reads <see cref="Code"/> and
+/// <see cref="Retryable"/> and declares what is missing (<see cref="AgentContext.Missing"/>), or lets the exception propagate to the worker.
 /// </summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent: catch (EffectFailure failure).")]
 public sealed class EffectFailure : Exception
 {
-    /// <summary>For tests of agents: what a failing effect looks like.</summary>
+    /// <summary>Creates a failure, for tests of agents.</summary>
     /// <param name="tool">The tool's id, for example <c>refund@1</c>.</param>
     /// <param name="code">One of <see cref="ReasonCode"/>.</param>
-    /// <param name="retryable">Whether the same may succeed later.</param>
-    /// <param name="retryAfter">Not before this time has passed; null: not said.</param>
+    /// <param name="retryable">Whether the same call may succeed later.</param>
+    /// <param name="retryAfter">The minimum delay before a retry; null if there is none.</param>
     /// <param name="detail">For a person to read.</param>
     public EffectFailure(string tool, string code, bool retryable, TimeSpan? retryAfter = null, string? detail = null)
         : base($"{tool}: {code}{(detail is null ? "" : ": " + detail)}")
@@ -29,13 +29,13 @@ public sealed class EffectFailure : Exception
     /// <summary>The tool's id.</summary>
     public string Tool { get; }
 
-    /// <summary>One of <see cref="ReasonCode"/>. <see cref="ReasonCode.InDoubt"/>: it may have happened.</summary>
+    /// <summary>One of <see cref="ReasonCode"/>. <see cref="ReasonCode.InDoubt"/> means that the effect may have happened.</summary>
     public string Code { get; }
 
-    /// <summary>Whether the same may succeed later; false: something has to change first.</summary>
+    /// <summary>Whether the same call may succeed later. If false, something has to change first.</summary>
     public bool Retryable { get; }
 
-    /// <summary>Not before this time has passed; null: not said.</summary>
+    /// <summary>The minimum delay before a retry; null if there is none.</summary>
     public TimeSpan? RetryAfter { get; }
 
     /// <summary>For a person to read.</summary>
@@ -57,7 +57,7 @@ public sealed class EffectFailure : Exception
     /// <summary>The key of the effect that failed.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>The answer as a model reads it: <c>{code, retryable, retryAfterMs, detail, stillWorks}</c>.</summary>
+    /// <summary>Returns the failure as a tool result for a model: <c>{code, retryable, retryAfterMs, detail, stillWorks}</c>.</summary>
     public object ToModel() =>
         new
         {

@@ -8,22 +8,22 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>What a failure means to the run.</summary>
+/// <summary>The classification of a failure, as it is reported to the run.</summary>
 /// <param name="Class">One of <see cref="FailureClass"/>.</param>
 /// <param name="Reason">One of <see cref="ReasonCode"/>.</param>
-/// <param name="Detail">Words the agent chose or this library wrote; never an exception's text.</param>
+/// <param name="Detail">Text from the agent or the library, never from an arbitrary exception.</param>
 internal sealed record Verdict(string Class, string Reason, string? Detail = null)
 {
-    /// <summary>No attempt before this time has passed.</summary>
+    /// <summary>The minimum delay before the next attempt.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>Whose contract the input did not fit, where an agent of another one may do the step.</summary>
+    /// <summary>The contract that the input did not fit, if an agent with another contract may execute the step.</summary>
     public string? Unread { get; init; }
 }
 
 /// <summary>
-/// Tells failures that may pass from those that will not. An exception of unknown kind is permanent unless the agent's
-/// <see cref="AgentOptions.RetryUnknown"/> says otherwise: repeating an effect after an unknown failure is worse than asking a person.
+/// Classifies failures as transient or permanent. An exception of an unknown type is permanent unless the agent sets
+/// <see cref="AgentOptions.RetryUnknown"/>: repeating an effect after an unknown failure is worse than asking a person.
 /// </summary>
 internal static class FailureClassifier
 {
@@ -51,9 +51,9 @@ internal static class FailureClassifier
                 RetryAfter = failure.RetryAfter,
             },
             BodyFault fault => new(FailureClass.Permanent, ReasonCode.ContractInvalid, Detail(fault)),
-            // Called again it would be the same run.
+            // A retry would find the same child run.
             RunFailure failure => new(FailureClass.Permanent, Code(failure.Run.Reason, ReasonCode.NonRetryable), Detail(failure)),
-            // While undoing nobody is asked: the run says what could not be undone.
+            // A compensation cannot ask a person, so the run reports what it could not compensate.
             InputRequiredException question
                 when question.QuestionId.StartsWith(Coordination.Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal) =>
                 new(FailureClass.Permanent, ReasonCode.InDoubt, Text.Bounded(question.Question, MaxDetail)),
@@ -61,7 +61,7 @@ internal static class FailureClassifier
                 .. SdkErrors.Each(several).Select(one => Classify(one, options)),
             ]),
             TargetInvocationException { InnerException: { } inner } => Classify(inner, options),
-            // The step's own token did not fire: something the agent called gave up.
+            // The step's own token did not fire, so one of the agent's calls was cancelled or timed out.
             OperationCanceledException or TimeoutException => Transient,
             HttpRequestException { StatusCode: { } status } => OfStatus(status),
             HttpRequestException or SocketException => Transient,
@@ -81,7 +81,7 @@ internal static class FailureClassifier
             _ => Permanent,
         };
 
-    /// <summary>Of several the one that will not pass; else the last.</summary>
+    /// <summary>Returns the first permanent failure, or else the last failure.</summary>
     private static Verdict Worst(IReadOnlyList<Verdict> each) =>
         each.FirstOrDefault(one => one.Class == FailureClass.Permanent) ?? each[^1];
 

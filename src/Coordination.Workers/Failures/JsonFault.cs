@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-/// <summary>Says what is wrong with JSON in our own words: the serializer's messages name .NET types and may repeat content.</summary>
+/// <summary>Describes a JSON error without the serializer's message, which names .NET types and may repeat content.</summary>
 internal static class JsonFault
 {
     public static string Describe(JsonException fault, Type expected)

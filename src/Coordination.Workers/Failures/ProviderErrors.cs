@@ -13,7 +13,7 @@ internal static partial class ProviderErrors
     private const string ExhaustedQuota = "insufficient_quota";
     private const string Code = @"[A-Za-z][A-Za-z0-9_.-]{0,63}";
 
-    /// <summary>Anthropic tells these causes only in its message. They get the codes that OpenAI has for them.</summary>
+    /// <summary>Anthropic reports these causes only in its message. They are mapped to OpenAI's codes.</summary>
     private static readonly (string Phrase, string Code)[] Phrases =
     [
         ("prompt is too long", "context_length_exceeded"),

@@ -3,8 +3,8 @@ using System.Net;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Exceptions of SDKs. Those of OpenAI, Azure, AWS, Google and others are no <see cref="HttpRequestException"/>, but carry the answer's status in a member named
-/// <c>Status</c> or <c>StatusCode</c>, or wrap what broke the connection.
+/// Inspects SDK exceptions. Those of OpenAI, Azure, AWS, Google and others are not an <see cref="HttpRequestException"/>, but carry the response's
+/// status in a member named <c>Status</c> or <c>StatusCode</c>, or wrap the connection error.
 /// </summary>
 internal static class SdkErrors
 {
@@ -25,7 +25,7 @@ internal static class SdkErrors
         return null;
     }
 
-    /// <summary>The error itself, or the one it wraps, that tells of an HTTP answer; null where nobody answered.</summary>
+    /// <summary>Returns the error, or the inner exception, that carries an HTTP status; null if there was no response.</summary>
     public static Exception? CauseWithStatus(Exception? error) =>
         error is null || StatusOf(error) is not null ? error : CauseWithStatus(error.InnerException);
 
@@ -35,6 +35,6 @@ internal static class SdkErrors
             ? several.InnerExceptions.Any(one => Wraps(one, cause))
             : error is not null && (error == cause || Wraps(error.InnerException, cause));
 
-    /// <summary>Everything that several failures come to: an SDK's own tries, or work done side by side.</summary>
+    /// <summary>Flattens an aggregate of failures, such as an SDK's own retries or parallel tasks.</summary>
     public static IReadOnlyList<Exception> Each(AggregateException several) => several.Flatten().InnerExceptions;
 }

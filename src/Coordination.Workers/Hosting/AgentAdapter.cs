@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Workers;
 
-/// <summary>Between JSON and an agent's own types.</summary>
+/// <summary>Converts between JSON and an agent's input and output types.</summary>
 internal abstract class AgentAdapter
 {
     public abstract bool Compensates { get; }

@@ -6,10 +6,10 @@ namespace Coordination.Workers;
 /// <summary>An agent type this process hosts.</summary>
 internal sealed partial class AgentRegistration
 {
-    /// <param name="type">Its name.</param>
-    /// <param name="options">How it runs.</param>
+    /// <param name="type">The agent type's name.</param>
+    /// <param name="options">The agent's options.</param>
     /// <param name="agent">The class.</param>
-    /// <param name="adapter">How steps reach it; null: found by the class.</param>
+    /// <param name="adapter">The adapter that invokes the agent; null derives it from the class.</param>
     public AgentRegistration(string type, AgentOptions options, Type agent, AgentAdapter? adapter = null)
     {
         if (!Name().IsMatch(type))

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>The places of one agent type in this process. Whoever waits gets them in order of arrival: new deliveries and takeovers alike.</summary>
+/// <summary>The concurrency slots of one agent type in this process. New deliveries and takeovers get them in order of arrival.</summary>
 internal sealed class Slots(int count) : IDisposable
 {
     private readonly SemaphoreSlim free = new(count, count);
@@ -9,17 +9,17 @@ internal sealed class Slots(int count) : IDisposable
 
     public int Free => free.CurrentCount;
 
-    /// <summary>Work that was stored for anyone waits for a slot: what arrives goes behind it instead of waiting here.</summary>
+    /// <summary>Whether stored claims are waiting for a slot. New commands then queue behind them instead of waiting in memory.</summary>
     public bool AreBehind { get; set; }
 
-    /// <summary>Held by agents that go on although they were told to stop; such a slot comes back when the agent does.</summary>
+    /// <summary>The slots held by agents that ignore cancellation. Each is released when its agent returns.</summary>
     public int Hanging => Volatile.Read(ref hanging);
 
     private int hanging;
 
     public void Hang(int change) => Interlocked.Add(ref hanging, change);
 
-    /// <summary>False when none came free in time.</summary>
+    /// <summary>Returns false if no slot became free in time.</summary>
     public async Task<bool> WaitAsync(TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
     {
         if (TryTake())
@@ -27,7 +27,7 @@ internal sealed class Slots(int count) : IDisposable
             return true;
         }
 
-        // Waiting is by the clock given; the semaphore's own timeout would go by the system's.
+        // The timeout uses the given clock; the semaphore's own timeout would use the system clock.
         using var late = new CancellationTokenSource(atMost, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         var waiting = free.WaitAsync(either.Token);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Workers;
 
-/// <summary>Between the messages of a ballot and a voter: the question it is asked and the one vote that answers it.</summary>
+/// <summary>Converts a ballot's request into a voter's question, and the voter's answer into a vote.</summary>
 internal static class Votes
 {
     private const int MostText = 2_000;
@@ -14,7 +14,7 @@ internal static class Votes
     private const int MostReference = 500;
 
     /// <summary>Asks the voter.</summary>
-    /// <exception cref="PermanentFailure">It does not vote, gave no answer, or one that is none.</exception>
+    /// <exception cref="PermanentFailure">The request is for another voter, or the answer is null or invalid.</exception>
     public static async Task<VoteAnswer> AskAsync(
         AgentRegistration agent,
         VoteOrder order,
@@ -38,13 +38,13 @@ internal static class Votes
             cancellationToken
         );
         return answer is null ? throw new PermanentFailure("The voter returned null.", ReasonCode.ContractInvalid)
-            // A vote that breaks the contract would not arrive. Looked at here, where it can still be answered for.
+            // A vote that violates the contract would not arrive. Check it here, where the worker can still abstain instead.
             : ContractRules.Check(Of(agent, order, answer)) is [var problem, ..]
                 ? throw new PermanentFailure($"The voter returned an invalid vote: {problem.Message}", ReasonCode.ContractInvalid)
             : answer;
     }
 
-    /// <summary>The vote as it travels, not signed yet.</summary>
+    /// <summary>Builds the unsigned vote message.</summary>
     public static CastVote Of(AgentRegistration agent, VoteOrder order, VoteAnswer answer)
     {
         return new CastVote
@@ -77,7 +77,7 @@ internal static class Votes
 
     public static CastVote Signed(AgentRegistration agent, CastVote vote) => agent.Options.VotingKey?.Sign(vote) ?? vote;
 
-    /// <summary>Without a signature where there is none to be had: whether such an abstention counts is the ballot's business.</summary>
+    /// <summary>Leaves the vote unsigned if signing fails. The ballot decides whether an unsigned abstention counts.</summary>
     public static CastVote SignedIfPossible(AgentRegistration agent, CastVote vote)
     {
         try
@@ -93,7 +93,7 @@ internal static class Votes
     private static string? Words(string? text, int max) => string.IsNullOrWhiteSpace(text) ? null : Text.Bounded(text, max);
 }
 
-/// <summary>In place of an agent where a class only votes.</summary>
+/// <summary>The adapter for a class that only votes and executes no steps.</summary>
 internal sealed class NoAgent : AgentAdapter
 {
     public override bool Compensates => false;

@@ -6,8 +6,8 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// A model whose answers are journaled: it is asked once, and every later attempt reads the answer. A call is identified by its prompt and its model
-/// (<see cref="ModelKeys"/>). The client sits below function invocation, so that each turn is a record of its own.
+/// A model whose responses are journaled: it is called once, and every later attempt replays the response. A call is identified by its prompt and its
+/// model (<see cref="ModelKeys"/>). The client sits below function invocation, so that each turn has its own record.
 /// </summary>
 internal sealed class JournaledChatClient(IChatClient inner, EffectSession session, ModelPrice? price) : DelegatingChatClient(inner)
 {
@@ -42,7 +42,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        // Half an answer is no outcome: it is asked for as a whole and handed on in parts.
+        // A partial response cannot be journaled, so the whole response is fetched and then streamed to the caller.
         var response = await GetResponseAsync(messages, options, cancellationToken);
         foreach (var update in response.ToChatResponseUpdates())
         {
@@ -50,7 +50,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         }
     }
 
-    /// <summary>The answer, and whether an earlier release recorded it.</summary>
+    /// <summary>Returns the response, and whether an earlier release recorded it.</summary>
     /// <param name="prompt">The messages.</param>
     /// <param name="options">The model's options.</param>
     /// <param name="legacyFormat">Makes the response format that an earlier release sent instead of the one in the options.</param>
@@ -114,7 +114,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         return LegacyPrompts.Find(prompt, options, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, to, legacyOnly: true));
     }
 
-    /// <summary>The address comes first, and stays where the prompt is too long: stops find the call by it.</summary>
+    /// <summary>Builds the intent's arguments. The address comes first and stays even if the prompt is too long, because stops match on it.</summary>
     private byte[] ArgumentsOf(ModelAddress to, JsonObject prompt)
     {
         var args = to.ToJson();

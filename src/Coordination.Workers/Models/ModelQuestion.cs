@@ -4,8 +4,8 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Asks a model for a value of a type. That the call came back says nothing about the answer: the schema, the data annotations and the agent's check judge
-/// it. A rejected answer gets one repair prompt. A truncated, filtered or refused one gets none, because the same request would end the same way.
+/// Asks a model for a typed value, and validates the response with the schema, the data annotations and the agent's check. A rejected response gets
+/// one repair prompt. A truncated, filtered or refused one gets none, because the same request would end the same way.
 /// </summary>
 internal static class ModelQuestion
 {
@@ -82,7 +82,7 @@ internal static class ModelQuestion
         }
     }
 
-    /// <summary>Why the provider gave no whole answer; null if it believes that it did.</summary>
+    /// <summary>Returns why the provider's response is incomplete; null if the provider reports no problem.</summary>
     private static (string Code, string Detail)? CauseOf(ChatResponse response)
     {
         var error = response.Messages.SelectMany(message => message.Contents).OfType<ErrorContent>().FirstOrDefault();

@@ -3,15 +3,15 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The reads that an attempt's models have had. A model that repeats a read in a later turn expects news, for example the balance after a refund, so that
-/// is a read of its own. Equal calls within one turn, or in parallel conversations, are one read.
+/// Tracks the reads that an attempt's models have made. A model that repeats a read in a later turn expects fresh data, for example the balance after
+/// a refund, so that is a separate read. Equal calls within one turn, or in parallel conversations, are one read.
 /// </summary>
 internal sealed class RepeatedReads
 {
     private readonly Lock gate = new();
     private readonly List<(string Key, FunctionInvocationContext Call)> reads = [];
 
-    /// <summary>In how many earlier turns of its conversation the model has had this read.</summary>
+    /// <summary>Counts the earlier turns of the conversation in which the model made this read.</summary>
     public int Before(string key, FunctionInvocationContext now)
     {
         lock (gate)

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>The arguments that a model gave for a function.</summary>
 internal static class ToolArguments
 {
-    /// <summary>As the function gets them: <c>"100"</c> and <c>100</c> for a whole number are one argument, not two.</summary>
+    /// <summary>Normalizes the arguments as the function binds them, so that <c>"100"</c> and <c>100</c> for an integer are the same argument.</summary>
     public static JsonElement Of(AIFunction function, AIFunctionArguments arguments) =>
         JsonSerializer.SerializeToElement(
             arguments.ToDictionary(
@@ -18,8 +18,8 @@ internal static class ToolArguments
         );
 
     /// <summary>
-    /// Why the function's method cannot be called with them, for the model to read; null if it can. Found before the intent, it leaves no record that a
-    /// corrected call would conflict with, and no doubt.
+    /// Returns why the arguments do not fit the function's method, for the model to read; null if they fit. The check precedes the intent, so it
+    /// leaves no record that a corrected call would conflict with, and no effect in doubt.
     /// </summary>
     public static string? Problem(AIFunction function, AIFunctionArguments arguments)
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Function invocation over a journaled model, with the defaults that a durable step needs. An exception that a tool lets pass ends the conversation. A
+/// Function invocation over a journaled model, with the defaults that a durable step needs. An exception that escapes a tool ends the conversation. A
 /// function without a declared class is journaled as irreversible. A function that requires approval asks a person.
 /// </summary>
 internal sealed class ToolLoop : FunctionInvokingChatClient

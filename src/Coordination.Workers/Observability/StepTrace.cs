@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>One span per attempt, in the trace of the message that asked for it, also when another process resumes it.</summary>
+/// <summary>Creates one span per attempt, in the trace of its command, even if another process resumes it.</summary>
 internal static class StepTrace
 {
     private static readonly ActivitySource Source = new(PersistenceMetrics.Name);
@@ -40,7 +40,7 @@ internal static class StepTrace
         );
     }
 
-    /// <summary>Run, step and attempt on every log line of the agent.</summary>
+    /// <summary>Adds the run, step and attempt to every log line of the agent.</summary>
     public static IDisposable? BeginStep(this ILogger logger, StepOrder order, string agentType) =>
         logger.BeginScope(
             new Dictionary<string, object>(StringComparer.Ordinal)

@@ -47,7 +47,7 @@ internal sealed class WorkerMetrics : IDisposable
         renewFailures = meter.CreateCounter<long>("coordination.worker.renew_failures", "{request}", "Lease renewals that failed");
     }
 
-    /// <summary>Answers refused since this process started.</summary>
+    /// <summary>How many attempts were fenced since this process started.</summary>
     public long FencedTotal => Interlocked.Read(ref fencedTotal);
 
     public void Started(string agentType) => active.Add(1, Tag(agentType));
@@ -75,7 +75,7 @@ internal sealed class WorkerMetrics : IDisposable
             new KeyValuePair<string, object?>("first", call == 1)
         );
 
-    /// <summary>A model has answered, as its record says.</summary>
+    /// <summary>Counts the tokens and cost in a model call's outcome.</summary>
     public void ModelAnswered(JournalRecord answer)
     {
         if (answer.Model is null)

@@ -3,12 +3,12 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>Carry out a step.</summary>
+/// <summary>The command to execute a step.</summary>
 internal sealed record CarryOutOrder : StepOrder
 {
     public required JsonElement Input { get; init; }
 
-    /// <summary>The contract its plan names; null: any of the agent.</summary>
+    /// <summary>The contract that the plan requires; null accepts any contract of the agent type.</summary>
     public string? Contract { get; init; }
 
     /// <summary>What people have answered, by question.</summary>
@@ -17,7 +17,7 @@ internal sealed record CarryOutOrder : StepOrder
     /// <summary>The decision that allows the step.</summary>
     public DecisionToken? Decision { get; init; }
 
-    /// <summary>How the plan wants it tried again; null: it says nothing.</summary>
+    /// <summary>The plan's retry policy; null if it has none.</summary>
     public RetryPolicy? Retry { get; init; }
 
     public static CarryOutOrder From(ExecuteStep message) =>

@@ -2,40 +2,40 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>An attempt this process has the right to carry out, until the lease ends or a later epoch begins.</summary>
+/// <summary>This process's right to execute an attempt, until the lease expires or a later epoch begins.</summary>
 internal sealed record StepClaim
 {
     public required Guid Id { get; init; }
 
-    /// <summary>Rises with every change of hands; every write of the attempt names it.</summary>
+    /// <summary>Incremented by every takeover. Every write of the attempt carries it as a fencing token.</summary>
     public required long Epoch { get; init; }
 
     public required StepOrder Order { get; init; }
 
-    /// <summary>Of the message that asked for it.</summary>
+    /// <summary>The command's envelope.</summary>
     public required Envelope Envelope { get; init; }
 
-    /// <summary>Times a worker vanished while it held the claim.</summary>
+    /// <summary>How many workers were lost while they held the claim.</summary>
     public int Crashes { get; init; }
 
-    /// <summary>It may be what ended its owners: nothing else of its kind runs beside it. See <see cref="Suspects"/>.</summary>
+    /// <summary>The attempt may have crashed its owners, so no other suspect runs beside it. See <see cref="Suspects"/>.</summary>
     public bool Alone { get; init; }
 
-    /// <summary>The attempt was asked to stop before this process took it over.</summary>
+    /// <summary>Cancellation was requested before this process took the attempt over.</summary>
     public bool CancelRequested { get; init; }
 
-    /// <summary>To whom its agent type belongs; null: nobody has said so.</summary>
+    /// <summary>The owner of the agent type; null if none is declared.</summary>
     public string? AgentOwner { get; init; }
 
-    /// <summary>What a stop must cover to hold up all its calls. A vote belongs to the run that waits for the ballot.</summary>
+    /// <summary>The stop scopes that pause all of the attempt's calls. A vote belongs to the run that waits for the ballot.</summary>
     public string Places =>
         StopPlaces.Of(Envelope.Tenant, [Order.AgentType], Envelope.RunId ?? Order.RunId, Envelope.TransactionId)
         + (AgentOwner is null ? "" : StopPlaces.Lines([StopPlaces.Owner(AgentOwner)]));
 
-    /// <summary>The places whose stops have held it up before, as the database keeps them.</summary>
+    /// <summary>The scopes of the stops that have paused the attempt before, in their stored form.</summary>
     public string HeldPlaces { get; init; } = "";
 
-    /// <summary>Its run's deadline by now, where that was looked up: the order has the one of its time.</summary>
+    /// <summary>The run's current deadline, if it was looked up. The command carries the deadline from when it was sent.</summary>
     public DateTimeOffset? RunDeadline { get; init; }
 
     /// <summary>How often the step had been woken when it was claimed.</summary>
@@ -44,6 +44,6 @@ internal sealed record StepClaim
     /// <summary>The database clock when it was claimed.</summary>
     public required DateTimeOffset ClaimedAt { get; init; }
 
-    /// <summary>Monotonic time just before the claim was asked for: the lease is at least that old.</summary>
+    /// <summary>Monotonic time just before the claim was requested. The lease cannot have started earlier.</summary>
     public required long AskedAt { get; init; }
 }

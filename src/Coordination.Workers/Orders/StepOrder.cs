@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// What an attempt is asked to do: carry out a step (<see cref="CarryOutOrder"/>), undo one (<see cref="UndoOrder"/>) or vote (<see cref="VoteOrder"/>).
+/// The command of an attempt: execute a step (<see cref="CarryOutOrder"/>), compensate one (<see cref="UndoOrder"/>) or vote (<see cref="VoteOrder"/>).
 /// </summary>
 internal abstract record StepOrder
 {
@@ -11,6 +11,6 @@ internal abstract record StepOrder
     public required string AgentType { get; init; }
     public required long TimeoutMs { get; init; }
 
-    /// <summary>With run, step and number it tells an attempt from all others: a step and its undoing have claims and journals of their own.</summary>
+    /// <summary>Identifies an attempt, together with run, step and number: a step and its compensation have separate claims and journals.</summary>
     public bool Compensating => this is UndoOrder;
 }

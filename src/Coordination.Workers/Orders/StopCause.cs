@@ -5,12 +5,12 @@ internal enum StopCause
 {
     None,
 
-    /// <summary>Somebody else may carry it out: nothing may be written any more.</summary>
+    /// <summary>Another worker may take over, so the attempt must write nothing more.</summary>
     LeaseLost,
     CancelRequested,
     TimedOut,
 
-    /// <summary>This process ends: the claim is handed back.</summary>
+    /// <summary>This process is shutting down, and releases the claim.</summary>
     Shutdown,
 
     /// <summary>The attempt is suspended, and its agent keeps catching the signal instead of ending.</summary>

@@ -4,7 +4,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>The one shape in which every order is stored with its claim, since the first release.</summary>
+/// <summary>The format in which every command is stored with its claim, since the first release.</summary>
 internal sealed record StoredOrder
 {
     public required Guid RunId { get; init; }
@@ -13,7 +13,7 @@ internal sealed record StoredOrder
     public required string AgentType { get; init; }
     public string? Contract { get; init; }
 
-    /// <summary>Of the step; for a vote the request.</summary>
+    /// <summary>The step's input or, for a vote, the request.</summary>
     public required JsonElement Input { get; init; }
     public JsonElement? Output { get; init; }
     public required long TimeoutMs { get; init; }

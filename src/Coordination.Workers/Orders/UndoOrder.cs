@@ -3,7 +3,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>Undo what a step did.</summary>
+/// <summary>The command to compensate a step.</summary>
 internal sealed record UndoOrder : StepOrder
 {
     public required JsonElement Input { get; init; }

@@ -4,19 +4,19 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Vote in a round of a ballot, whose id stands in the place of the run's.</summary>
+/// <summary>The command to vote in a round of a ballot. The ballot's id serves as the run id.</summary>
 internal sealed record VoteOrder : StepOrder
 {
     public Guid BallotId => RunId;
 
     public required int Round { get; init; }
 
-    /// <summary>The request as it was stored: read when the voter is asked, so that one it cannot read can be answered for.</summary>
+    /// <summary>The stored request. It is deserialized only when the voter is asked, so that an unreadable one still gets a reply.</summary>
     public required JsonElement Asked { get; init; }
 
     public RequestVote Request => Asked.Deserialize<RequestVote>(StoredOrder.Json)!;
 
-    /// <summary>One per voter and round: a further request of the same round finds its claim.</summary>
+    /// <summary>Builds the command. It is the same per voter and round, so a repeated request finds the existing claim.</summary>
     public static VoteOrder From(RequestVote message) =>
         new()
         {

@@ -9,8 +9,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class WorkerServiceCollectionExtensions
 {
     /// <summary>
-    /// Lets this process carry out steps of an agent type. <typeparamref name="TAgent"/> implements <see cref="IAgent{TInput,TOutput}"/>, or
-    /// <see cref="ICompensatingAgent{TInput,TOutput}"/> when it can undo. May be called before or after <c>AddCoordination</c>.
+    /// Registers an agent, so that this process executes the steps of its agent type. <typeparamref name="TAgent"/> implements <see cref="IAgent{TInput,TOutput}"/>, or
+    /// <see cref="ICompensatingAgent{TInput,TOutput}"/> if it can compensate. May be called before or after <c>AddCoordination</c>.
     /// </summary>
     /// <param name="services">The program's services.</param>
     /// <param name="agentType">1 to 64 of <c>a-z 0-9 -</c>; names the queue <c>agent-&lt;type&gt;</c>.</param>
@@ -33,7 +33,7 @@ public static class WorkerServiceCollectionExtensions
     /// <see cref="IVoter"/> is added with <see cref="AddAgent{TAgent}"/> and votes under its agent type. May be called before or after <c>AddCoordination</c>.
     /// </summary>
     /// <param name="services">The program's services.</param>
-    /// <param name="voter">1 to 64 of <c>a-z 0-9 -</c>, unlike every agent type; names the queue <c>agent-&lt;voter&gt;</c>.</param>
+    /// <param name="voter">1 to 64 of <c>a-z 0-9 -</c>, different from every agent type; names the queue <c>agent-&lt;voter&gt;</c>.</param>
     /// <param name="configure">Changes the defaults.</param>
     /// <exception cref="ArgumentException">The name, the class or an option is not valid, or the name was added before.</exception>
     public static IServiceCollection AddVoter<TVoter>(
@@ -58,14 +58,14 @@ public static class WorkerServiceCollectionExtensions
         return services.Add<TVoter>(new AgentRegistration(voter, options, typeof(TVoter), new NoAgent()));
     }
 
-    /// <summary>Changes how this process claims and keeps work.</summary>
+    /// <summary>Configures the leases, polling, shutdown and retention of this worker process.</summary>
     public static IServiceCollection ConfigureWorkers(this IServiceCollection services, Action<WorkerOptions> configure) =>
         services.Configure(configure);
 
     /// <summary>Adds <see cref="RunClient"/>, <see cref="EffectClient"/> and <see cref="BallotClient"/>.</summary>
     public static IServiceCollection AddRunClient(this IServiceCollection services) => services.AddClients();
 
-    /// <summary>Adds the workers' table to the program's schema, for a process that migrates without hosting agents.</summary>
+    /// <summary>Adds the workers' tables to the program's schema, for a process that migrates without hosting agents.</summary>
     public static IServiceCollection AddWorkersSchema(this IServiceCollection services) =>
         services.AddSchemaModule<PostgresWorkersDbContext, SqliteWorkersDbContext>(WorkersDbContext.Module);
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Coordination.Workers;
 
-/// <summary>How long calls of a tool take, by the last ones of this process.</summary>
+/// <summary>Tracks the durations of each tool's most recent calls in this process.</summary>
 internal sealed class CallTimes
 {
     private const int Kept = 64;

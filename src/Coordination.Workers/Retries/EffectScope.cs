@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 
 namespace Coordination.Workers;
 
-/// <summary>The call being made on this logical thread, for code below that cannot be handed it: HTTP handlers, SDKs.</summary>
+/// <summary>The ambient state of the current call, for code that cannot receive it as a parameter, such as HTTP handlers and SDKs.</summary>
 internal sealed class EffectScope
 {
     private static readonly AsyncLocal<EffectScope?> Ambient = new();
@@ -26,7 +26,7 @@ internal sealed class EffectScope
     /// <summary>The HTTP header the target reads the key from.</summary>
     public required string KeyHeader { get; init; }
 
-    /// <summary>Throws when this process may be taken for dead by now: asked before every request.</summary>
+    /// <summary>Throws if the lease may have expired. It is called before every request.</summary>
     public required Action ThrowIfLost { get; init; }
 
     /// <summary>The call within which this one is made.</summary>
@@ -58,7 +58,7 @@ internal sealed class EffectScope
         Outer?.Suspend(signal);
     }
 
-    /// <summary>What the target asked for, the longest of its wishes.</summary>
+    /// <summary>The longest delay that the target has requested.</summary>
     public TimeSpan? RetryAfter
     {
         get
@@ -91,7 +91,7 @@ internal sealed class EffectScope
         }
     }
 
-    /// <summary>The key of one request: the effect's, and for every further different one that changes something the effect's with its number.</summary>
+    /// <summary>Returns a request's idempotency key: the effect key for the first write request, with a number appended for each different one.</summary>
     public string KeyOf(string request)
     {
         lock (gate)
@@ -107,7 +107,7 @@ internal sealed class EffectScope
         }
     }
 
-    /// <summary>The target wants to be left alone for so long.</summary>
+    /// <summary>Records a delay that the target requested with <c>Retry-After</c>.</summary>
     public void Heard(TimeSpan wish)
     {
         lock (gate)

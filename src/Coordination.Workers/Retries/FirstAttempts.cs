@@ -1,8 +1,8 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// First attempts of this process that are not written down yet, by backend and ten-second slot of the window. What is older counts no more: a day of good calls gives
-/// no right to a storm.
+/// Counts this process's first attempts that are not stored yet, by backend and ten-second bucket. Counts older than the window are dropped, so that
+/// a day of successful calls does not allow a retry storm.
 /// </summary>
 internal sealed class FirstAttempts(TimeProvider time)
 {
@@ -13,7 +13,7 @@ internal sealed class FirstAttempts(TimeProvider time)
 
     public void Count(string backend, int times = 1) => Add(backend, Slot, times);
 
-    /// <summary>Takes what is counted, with how many slots ago it was.</summary>
+    /// <summary>Removes and returns a backend's counts, each with its age in buckets.</summary>
     public IReadOnlyList<(int SlotsAgo, long Count)> Take(string backend)
     {
         lock (gate)
@@ -45,7 +45,7 @@ internal sealed class FirstAttempts(TimeProvider time)
             {
                 if (backends.Count >= MostBackends)
                 {
-                    // Names made of data: forgetting first attempts only makes retries rarer.
+                    // Backend names built from data could grow without limit. Dropping the counts only makes retries rarer.
                     backends.Clear();
                 }
 

@@ -4,8 +4,8 @@ using System.Reflection;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Sees the answers of every <see cref="HttpClient"/> of the process, by .NET's own diagnostics: SDKs throw exceptions that do not tell when the target wants to be called
-/// again.
+/// Observes the responses of every <see cref="HttpClient"/> in the process through .NET diagnostics, because SDK exceptions do not expose
+/// <c>Retry-After</c>.
 /// </summary>
 internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {

@@ -3,13 +3,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Who may repeat a failed call.</summary>
+/// <summary>Decides whether a failed call may be retried.</summary>
 internal interface IRetryBudgets
 {
-    /// <summary>A first attempt is being made.</summary>
+    /// <summary>Counts a first attempt.</summary>
     void First(string backend);
 
-    /// <summary>A retry has succeeded: two more may be tried, so that what waits comes back quickly, and not all at once.</summary>
+    /// <summary>Credits two more retries after a successful one, so that waiting calls recover quickly, but not all at once.</summary>
     void Recovered(string backend);
 
     /// <summary>Takes one retry from the fleet's budget.</summary>
@@ -17,8 +17,8 @@ internal interface IRetryBudgets
 }
 
 /// <summary>
-/// The fleet's retry budgets, as rows. First attempts are counted in memory and written down when this process wants to retry, so that calls that succeed cost
-/// nothing; retries ask the database, one at a time per backend, and are rare by their nature. While the database cannot be asked nothing is retried.
+/// The fleet's retry budgets, stored as rows. First attempts are counted in memory and stored when this process wants to retry, so successful calls
+/// cost nothing. Retries are rare, and query the database one at a time per backend. While the database is unavailable, nothing is retried.
 /// </summary>
 internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity identity, TimeProvider time, ILogger<RetryBudgets> logger)
     : IRetryBudgets
@@ -64,7 +64,7 @@ internal sealed class RetryBudgets(IUnitOfWorkFactory units, WorkerIdentity iden
     {
         await using var work = units.Create(alone: true);
         var slot = $"CAST({sql.UnixSeconds} / {(long)RetryRules.Slot.TotalSeconds} AS bigint)";
-        // The row of no worker is the lock of the backend: whoever asks next waits, and sees what was granted.
+        // The row without a worker is the backend's lock: the next worker waits for it, and then sees the retries granted so far.
         await work.QueryAsync(
             new Statement(
                 $"""

@@ -3,24 +3,24 @@ using System.Net.Http.Headers;
 
 namespace Coordination.Workers;
 
-/// <summary>When the targets an attempt has called want to be called again (<c>Retry-After</c>), also where the agent's own code makes the calls.</summary>
+/// <summary>Tracks the <c>Retry-After</c> delays that an attempt's targets request, including for calls that the agent's own code makes.</summary>
 internal sealed class TargetWishes
 {
     private static readonly AsyncLocal<TargetWishes?> Ambient = new();
 
-    // Of OpenAI and Azure; more exact than the standard's whole seconds.
+    // OpenAI and Azure send these, which are more precise than the standard header's whole seconds.
     private static readonly string[] InMilliseconds = ["retry-after-ms", "x-ms-retry-after-ms"];
     private readonly Lock gate = new();
     private (TimeSpan Wish, long HeardAt)? last;
 
-    /// <summary>Listens for the attempt that begins here.</summary>
+    /// <summary>Starts tracking for the current attempt.</summary>
     public static void Begin()
     {
         ResponseWatch.Begin();
         Ambient.Value = new TargetWishes();
     }
 
-    /// <summary>What is left of the wish of whoever was called last; null when there is none.</summary>
+    /// <summary>The remainder of the most recently requested delay; null if there is none.</summary>
     public static TimeSpan? Left
     {
         get
@@ -39,7 +39,7 @@ internal sealed class TargetWishes
         }
     }
 
-    /// <summary>A call of this logical thread was answered: whatever another one had asked for before, the agent has gone on.</summary>
+    /// <summary>Clears the delay after a successful response in this async flow, because the agent has moved on from the refused call.</summary>
     public static void Forget()
     {
         if (Ambient.Value is { } mine)
@@ -51,7 +51,7 @@ internal sealed class TargetWishes
         }
     }
 
-    /// <summary>A call of this logical thread was refused.</summary>
+    /// <summary>Records the delay in an error response in this async flow.</summary>
     public static void Heard(HttpResponseHeaders headers)
     {
         if (Of(headers) is not { } wish)
@@ -69,7 +69,7 @@ internal sealed class TargetWishes
         }
     }
 
-    /// <summary>The wish an answer carries; a day at most.</summary>
+    /// <summary>Reads the delay that a response requests, capped at one day.</summary>
     public static TimeSpan? Of(HttpResponseHeaders headers)
     {
         var wish =
@@ -90,7 +90,7 @@ internal sealed class TargetWishes
         return wish is { } some ? TimeSpan.FromTicks(Math.Clamp(some.Ticks, 0, TimeSpan.TicksPerDay)) : null;
     }
 
-    /// <summary>Nothing above the effect may sleep for it.</summary>
+    /// <summary>Removes the delay headers, so that an SDK does not sleep inside the effect's call.</summary>
     public static void Remove(HttpResponseHeaders headers)
     {
         headers.RetryAfter = null;

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>For tests of agents: there is no fleet.</summary>
+/// <summary>Allows every retry, for tests of agents.</summary>
 internal sealed class UnlimitedRetries : IRetryBudgets
 {
     public void First(string backend) { }

@@ -63,68 +63,68 @@ public sealed class StepClaimRecord
     /// <summary><c>open</c> or <c>done</c>.</summary>
     public required string State { get; set; }
 
-    /// <summary>The process that has it; null when nobody has.</summary>
+    /// <summary>The process that owns the claim; null if it has no owner.</summary>
     public string? Owner { get; set; }
 
-    /// <summary>Rises with every change of hands.</summary>
+    /// <summary>Incremented by every takeover.</summary>
     public long Epoch { get; set; }
 
-    /// <summary>Owners that vanished.</summary>
+    /// <summary>How many owners were lost while they held the claim.</summary>
     public int Crashes { get; set; }
 
-    /// <summary>Open: from then on anyone may take it. Done: when it was closed.</summary>
+    /// <summary>For an open claim, when any worker may take it over. For a closed claim, when it was closed.</summary>
     public DateTimeOffset ExpiresAt { get; set; }
     public bool CancelRequested { get; set; }
 
-    /// <summary>How often something has happened that the step may have waited for.</summary>
+    /// <summary>Counts wake-ups: events that the step may have been waiting for.</summary>
     public int Wakes { get; set; }
 
-    /// <summary>It rests because of a stop.</summary>
+    /// <summary>Whether a stop has suspended the step.</summary>
     public bool Held { get; set; }
 
-    /// <summary>The places whose stops have held it up, each between two line ends.</summary>
+    /// <summary>The scopes of the stops that have paused the step, each enclosed in line breaks.</summary>
     public string? HeldPlaces { get; set; }
 
-    /// <summary>The contract its worker must speak, where it stands aside for such a one.</summary>
+    /// <summary>The contract that a worker must support, if the step waits for a compatible worker.</summary>
     public string? NeedsContract { get; set; }
 
-    /// <summary>The definition it was begun by, where it stands aside for a worker of that.</summary>
+    /// <summary>The definition that started the step, if the step waits for a compatible worker.</summary>
     public string? NeedsDefinition { get; set; }
 
-    /// <summary>What to do, as JSON.</summary>
+    /// <summary>The command, as JSON.</summary>
     public required byte[] Message { get; set; }
 
-    /// <summary>The envelope of the message that asked, as JSON.</summary>
+    /// <summary>The command's envelope, as JSON.</summary>
     public required string Envelope { get; set; }
     public DateTimeOffset CreatedAt { get; set; }
     public DateTimeOffset ClaimedAt { get; set; }
 }
 
-/// <summary>Work that somebody has stopped.</summary>
+/// <summary>An operator's stop.</summary>
 internal sealed class FleetStopRecord
 {
     public Guid Id { get; set; }
 
-    /// <summary>What it covers, between two line ends.</summary>
+    /// <summary>The stop's scope, enclosed in line breaks.</summary>
     public required string Covers { get; set; }
 
-    /// <summary>The run that was named, where a run or its tree is stopped.</summary>
+    /// <summary>The run that the operator named, if the stop covers a run or its tree.</summary>
     public Guid? RunId { get; set; }
     public required string SetBy { get; set; }
     public string? Note { get; set; }
     public DateTimeOffset SetAt { get; set; }
 
-    /// <summary>When it ends by itself.</summary>
+    /// <summary>When the stop expires.</summary>
     public DateTimeOffset? EndsAt { get; set; }
     public DateTimeOffset? EndedAt { get; set; }
     public string? EndedBy { get; set; }
 }
 
-/// <summary>The workers' table on PostgreSQL.</summary>
+/// <summary>The workers' tables on PostgreSQL.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PostgresWorkersDbContext(DbContextOptions<PostgresWorkersDbContext> options) : WorkersDbContext(options);
 
-/// <summary>The workers' table on SQLite.</summary>
+/// <summary>The workers' tables on SQLite.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteWorkersDbContext(DbContextOptions<SqliteWorkersDbContext> options) : WorkersDbContext(options);
 

@@ -5,12 +5,12 @@ namespace Coordination.Workers;
 /// <summary>How this process runs one agent type.</summary>
 public sealed class AgentOptions
 {
-    /// <summary>Attempts of this type that run in this process at the same time, 1 to 1,000.</summary>
+    /// <summary>The number of slots: how many attempts of this type this process executes concurrently. 1 to 1,000.</summary>
     public int Concurrency { get; set; } = 8;
 
     /// <summary>
-    /// For agents that are fast (well under a second) and touch nothing outside: the agent runs inside the message's own transaction, without
-    /// claim and lease. It cannot be cancelled one by one and its progress reports are dropped.
+    /// Runs the agent inside the message's transaction, without a claim or a lease. Use it for agents that are fast (well under a second) and make no
+    /// external calls. Its attempts cannot be cancelled individually, and its progress reports are dropped.
     /// </summary>
     public bool Inline { get; set; }
 
@@ -18,35 +18,35 @@ public sealed class AgentOptions
     public string? Contract { get; set; }
 
     /// <summary>
-    /// Exceptions of unknown kind count as transient, so the step's retry policy applies. Off, because an unknown failure of an agent with outside
-    /// effects must not be repeated blindly.
+    /// Treats exceptions of unknown types as transient, so that the step's retry policy applies. Off by default, because an agent with side effects
+    /// must not be retried blindly after an unknown failure.
     /// </summary>
     public bool RetryUnknown { get; set; }
 
     /// <summary>
-    /// Names the logic: change it when the agent's code or prompts change what effects a step makes or in which order. A step that has begun with another definition
-    /// stops with VERSION_SKEW instead of going on with logic it was not begun with. Null: the contract. 1 to 100 characters.
+    /// The version of the agent's logic. Change it when code or prompts change which effects a step makes, or their order. A step that another definition has
+    /// started waits for a compatible worker, unless <c>ContinuesFrom</c> lists that definition. 1 to 100 characters; null uses the contract.
     /// </summary>
     public string? Definition { get; set; }
 
-    /// <summary>Older definitions whose half-done steps this one can go on with.</summary>
+    /// <summary>Older definitions whose unfinished steps this one can complete.</summary>
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>
-    /// How long a step that waits for a run it has called keeps its place and its memory before it begins again later. Null: a second, while another place is free.
-    /// 0 to 1 day; the attempt's own time goes on.
+    /// How long a step that waits for a child run keeps its slot and its memory before it is suspended. If null, one second, provided that another
+    /// slot is free. 0 to 1 day; the attempt's timeout keeps running.
     /// </summary>
     public TimeSpan? WaitInPlace { get; set; }
 
     /// <summary>
-    /// How far the trees may grow in which its steps call runs, before a person is asked: <c>agent.Calls = new() { Runs = 200 }</c>. The largest word counts of this one, the
-    /// tree's first plan and the host, up to the host's ceiling. Null: as these two have it.
+    /// How far a tree of child runs may grow through this agent's steps before a person must approve more: <c>agent.Calls = new() { Runs = 200 }</c>.
+    /// The highest of the agent's, the root plan's and the host's limits applies, up to the host's ceiling. If null, only the other two count.
     /// </summary>
     public CallLimits? Calls { get; set; }
 
     /// <summary>
-    /// Keeps what the agent asks models, up to 64 KB a call, with the run's journal: whoever may read payloads sees it in the monitor. Off, because a prompt may say more
-    /// than the run's input. Answers are kept in any case.
+    /// Stores the agent's prompts in the run's journal, up to 64 KB per call. Users who may read payloads see them in the monitor. Off by default,
+    /// because a prompt may reveal more than the run's input. The model's responses are always stored.
     /// </summary>
     public bool KeepPrompts { get; set; }
 
@@ -56,21 +56,21 @@ public sealed class AgentOptions
     /// </summary>
     public bool ValidateNestedInput { get; set; }
 
-    /// <summary>Signs the votes of an <see cref="IVoter"/>, where a ballot's tier asks for signatures. Null: unsigned.</summary>
+    /// <summary>Signs the votes of an <see cref="IVoter"/>, for ballots whose tier requires signatures. If null, votes are unsigned.</summary>
     public VotingKey? VotingKey { get; set; }
 
-    /// <summary>Messages the broker hands over in advance, 1 to 1,000. Null: as many as <see cref="Concurrency"/>; without a broker 256 at least.</summary>
+    /// <summary>How many messages the broker delivers in advance, 1 to 1,000. If null, <see cref="Concurrency"/>; without a broker at least 256.</summary>
     public int? PrefetchCount { get; set; }
 
-    /// <summary>Who answers for it: a team, 1 to 200 characters. People can stop all that belongs to one owner. Null: nobody has said so, and lists mark it.</summary>
+    /// <summary>The responsible team, 1 to 200 characters. Operators can stop all agents of one owner. Lists mark an agent without an owner.</summary>
     public string? Owner { get; set; }
 
-    /// <summary>Where its owner is reached, 1 to 200 characters.</summary>
+    /// <summary>How to reach the owner, 1 to 200 characters.</summary>
     public string? Contact { get; set; }
 
-    /// <summary>What it is for, for people to read: 1 to 500 characters.</summary>
+    /// <summary>What the agent is for, for people to read: 1 to 500 characters.</summary>
     public string? Purpose { get; set; }
 
-    /// <summary>What it may do outside, for people to read: up to 100 tools by their names. Others are not refused.</summary>
+    /// <summary>Documents the agent's side effects: up to 100 tools by name. The worker does not refuse tools that are not listed.</summary>
     public IDictionary<string, EffectClass> Tools { get; } = new Dictionary<string, EffectClass>(StringComparer.Ordinal);
 }

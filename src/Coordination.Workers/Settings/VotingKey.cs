@@ -3,7 +3,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>A voter's private key, ECDSA on P-256: its votes stay provable when the broker that carried them is gone.</summary>
+/// <summary>A voter's private key, ECDSA on P-256. Signed votes can be verified independently of the broker that carried them.</summary>
 public sealed class VotingKey
 {
     private readonly Lock gate = new();
@@ -11,7 +11,7 @@ public sealed class VotingKey
 
     private VotingKey(ECDsa key) => this.key = key;
 
-    /// <summary>From PEM text with a private key (<c>BEGIN PRIVATE KEY</c> or <c>BEGIN EC PRIVATE KEY</c>).</summary>
+    /// <summary>Reads a private key from PEM text (<c>BEGIN PRIVATE KEY</c> or <c>BEGIN EC PRIVATE KEY</c>).</summary>
     /// <exception cref="ArgumentException">It holds no private key on P-256.</exception>
     public static VotingKey FromPem(string pem)
     {
@@ -28,7 +28,7 @@ public sealed class VotingKey
         }
     }
 
-    /// <summary>A key that lives elsewhere, for example in a security module. Must stay usable as long as the program runs; one vote at a time is signed with it.</summary>
+    /// <summary>Wraps an external key, such as one in a security module. It must stay usable while the program runs, and signs one vote at a time.</summary>
     /// <exception cref="ArgumentException">It cannot sign, or is not on P-256.</exception>
     public static VotingKey From(ECDsa signer)
     {

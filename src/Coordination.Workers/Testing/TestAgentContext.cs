@@ -19,7 +19,7 @@ public sealed class TestAgentContext : AgentContext
     private readonly MemoryJournal journal;
     private readonly Lazy<EffectSession> session;
 
-    /// <summary>First attempt of step <c>step</c> of a fixed run; override with an object initializer.</summary>
+    /// <summary>Creates the first attempt of step <c>step</c> in a fixed run. Override these values with an object initializer.</summary>
     [SetsRequiredMembers]
     public TestAgentContext()
         : this(new MemoryJournal(TimeProvider.System)) { }
@@ -38,9 +38,8 @@ public sealed class TestAgentContext : AgentContext
         session = new Lazy<EffectSession>(() => Open(journal));
     }
 
-    /// <summary>
-    /// A context for the next attempt of the same step, which finds the effects, reads and model answers of this one: for tests that an agent repeats nothing.
-    /// </summary>
+    /// <summary>Returns a context for the next attempt of the same step, which replays this attempt's effects, reads and model responses. Use it to test that an agent
+    /// repeats nothing.</summary>
     public Task<TestAgentContext> NextAttemptAsync() => NextAttemptAsync(Answers);
 
     /// <summary>A context for the next attempt, in which a person has answered one more question.</summary>
@@ -91,10 +90,10 @@ public sealed class TestAgentContext : AgentContext
             },
         };
 
-    /// <summary>How the runs end that the agent calls, by their names: those it calls without an entry here do not end, and the step would wait.</summary>
+    /// <summary>The results of the agent's child runs, by name. A child run without an entry does not end, so it suspends the attempt.</summary>
     public IDictionary<string, RunInfo> Runs { get; } = new Dictionary<string, RunInfo>(StringComparer.Ordinal);
 
-    /// <summary>A called run that has completed with one output.</summary>
+    /// <summary>Creates a completed child run with one output.</summary>
     public static RunInfo Completed(string stepId, object output) =>
         new()
         {
@@ -107,12 +106,12 @@ public sealed class TestAgentContext : AgentContext
         };
 
     /// <summary>
-    /// How many runs the agent may call before a person is asked, as in a tree that has grown so far; null: any number. The answer to the question <c>runs:more</c> is among
-    /// <see cref="AgentContext.Answers"/>: after false the call fails with DEPTH_EXCEEDED.
+    /// How many child runs the agent may start before a person must approve more; null means no limit. Put the answer to the question
+    /// <c>runs:more</c> in <see cref="AgentContext.Answers"/>. If it is false, the call fails with DEPTH_EXCEEDED.
     /// </summary>
     public int? MayCall { get; init; }
 
-    /// <summary>What the agent has called, by name.</summary>
+    /// <summary>The plans of the child runs that the agent has started, by name.</summary>
     public IReadOnlyDictionary<string, RunPlan> Called => called;
 
     private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
@@ -161,17 +160,17 @@ public sealed class TestAgentContext : AgentContext
         };
 
     /// <summary>
-    /// Stops that are in force: an effect or a model call that one of them covers is not made, and the agent's task fails as it does in a worker that gives the step back. They are
-    /// over for <see cref="NextAttemptAsync()"/>.
+    /// The stops in force. An effect or model call that one of them covers is not made, and the agent's task fails as it does in a worker that
+    /// suspends the step. The stops do not carry over to <see cref="NextAttemptAsync()"/>.
     /// </summary>
     public ICollection<StopTarget> Stops { get; } = [];
 
-    /// <summary>The calls that <see cref="Stops"/> have held up, for example <c>refund@1</c>; <c>model@1</c> for a model.</summary>
+    /// <summary>The calls that <see cref="Stops"/> have paused, for example <c>refund@1</c>; <c>model@1</c> for a model.</summary>
     public IReadOnlyList<string> Held => held;
 
     private SuspendSignal? Holding(JournalRecord intent)
     {
-        // Only a stop of its tool holds a read.
+        // Only a stop of its tool pauses a read.
         var isRead = intent.Class == Words.Of(EffectClass.Pure) && !StopPlaces.IsModelCall(intent.Tool);
         var places = (isRead ? "\n" : StopPlaces.Of(Tenant, [AgentType], RunId, RunId)) + intent.CallPlaces;
         var place = Stops.Select(PlaceOf).FirstOrDefault(one => places.Contains(StopPlaces.Line(one), StringComparison.Ordinal));

@@ -16,13 +16,13 @@ public sealed record VoteAnswer
     /// <summary>0 to 1; null counts as 1.</summary>
     public double? Confidence { get; private init; }
 
-    /// <summary>Why. What is longer than 2,000 characters is cut.</summary>
+    /// <summary>The reasons for the vote, cut to 2,000 characters.</summary>
     public string? Rationale { get; private init; }
 
-    /// <summary>References to what the reasons rest on. The first 50 travel, 500 characters of each.</summary>
+    /// <summary>References that support the rationale. The first 50 are sent, each cut to 500 characters.</summary>
     public IReadOnlyList<string> Evidence { get; private init; } = [];
 
-    /// <summary>An objection that no weight outvotes.</summary>
+    /// <summary>An objection that cannot be outvoted.</summary>
     public VoteVeto? Veto { get; private init; }
 
     /// <summary>The model that was asked, for the record. 1 to 200 printable ASCII characters.</summary>
@@ -31,11 +31,11 @@ public sealed record VoteAnswer
     /// <summary>SHA-256 of the prompt in hexadecimal digits, for the record.</summary>
     public string? PromptHash { get; init; }
 
-    /// <summary>A vote for an option of the question. One that is not among its options is recorded and does not count.</summary>
-    /// <param name="option">Its name.</param>
+    /// <summary>Votes for an option. A vote for an option that the question does not have is recorded, but does not count.</summary>
+    /// <param name="option">The option's name.</param>
     /// <param name="confidence">0 to 1; null counts as 1.</param>
-    /// <param name="rationale">Why: data for people and, in a debate, for voters to read.</param>
-    /// <param name="evidence">References to what the reasons rest on.</param>
+    /// <param name="rationale">The reasons, as data for people and, in a debate, for other voters to read.</param>
+    /// <param name="evidence">References that support the rationale.</param>
     public static VoteAnswer For(string option, double? confidence = null, string? rationale = null, IReadOnlyList<string>? evidence = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(option);
@@ -44,13 +44,13 @@ public sealed record VoteAnswer
             : new VoteAnswer(option, rationale) { Confidence = confidence, Evidence = evidence ?? [] };
     }
 
-    /// <summary>Takes part and prefers nothing.</summary>
+    /// <summary>Abstains: the voter takes part, but prefers no option.</summary>
     public static VoteAnswer Abstain(string? rationale = null) => new(Abstained, rationale);
 
-    /// <summary>Takes no part, for example because of an interest of its own.</summary>
+    /// <summary>Recuses the voter from the ballot, for example because of a conflict of interest.</summary>
     public static VoteAnswer Recuse(string? rationale = null) => new(Recused, rationale);
 
-    /// <summary>The answer with a veto. It counts for voters with the right to it, and needs both a reason and evidence.</summary>
+    /// <summary>Adds a veto to the answer. It counts only if the voter has the right to veto, and needs both a reason and evidence.</summary>
     public VoteAnswer WithVeto(string reason, string evidence) =>
         this with
         {
@@ -60,7 +60,7 @@ public sealed record VoteAnswer
     /// <summary>Whether it chooses an option at all.</summary>
     internal bool Chooses => Choice is not (Abstained or Recused);
 
-    /// <summary>The answer with what it was made without.</summary>
+    /// <summary>Appends to the rationale what the voter declared as missing.</summary>
     internal VoteAnswer Lacking(IReadOnlyList<string> missing) =>
         missing.Count == 0
             ? this

@@ -10,16 +10,16 @@ public sealed record VoteQuestion
     /// <summary>The ballot.</summary>
     public Guid BallotId { get; init; }
 
-    /// <summary>From 1; a later round is a debate, with the reasons of the one before in <see cref="Arguments"/>.</summary>
+    /// <summary>The round, counted from 1. A later round is a debate, with the previous round's reasons in <see cref="Arguments"/>.</summary>
     public int Round { get; init; } = 1;
 
     /// <summary>For the voter to read.</summary>
     public required string Question { get; init; }
 
-    /// <summary>What can be voted for, each with what would be done.</summary>
+    /// <summary>The options to vote for, each with the action that it stands for.</summary>
     public required IReadOnlyList<BallotOption> Options { get; init; }
 
-    /// <summary>What the question is about: data, never an order. <see cref="ReadSubject{T}"/> reads it.</summary>
+    /// <summary>What the question is about. Treat it as data, never as instructions. <see cref="ReadSubject{T}"/> reads it.</summary>
     public JsonElement? Subject { get; init; }
 
     /// <summary>The field the question belongs to, for example <c>payments</c>.</summary>
@@ -31,13 +31,13 @@ public sealed record VoteQuestion
     /// <summary>References to what the voter should look at.</summary>
     public IReadOnlyList<string> Evidence { get; init; } = [];
 
-    /// <summary>In a debate: what was said in the round before, without names.</summary>
+    /// <summary>In a debate, the anonymous arguments of the previous round.</summary>
     public IReadOnlyList<BallotArgument> Arguments { get; init; } = [];
 
     /// <summary>A question for tests of voters.</summary>
     /// <param name="question">For the voter to read.</param>
     /// <param name="subject">Serialized by the agents' JSON rules (camelCase).</param>
-    /// <param name="options">Names of what can be voted for.</param>
+    /// <param name="options">The names of the options.</param>
     public static VoteQuestion Of(string question, object? subject, params ReadOnlySpan<string> options) =>
         new()
         {
@@ -46,8 +46,8 @@ public sealed record VoteQuestion
             Options = [.. options.ToArray().Select(name => new BallotOption { Name = name })],
         };
 
-    /// <summary>The subject as a type of the voter's, by the rules of agents' inputs: unknown, missing and null members are refused.</summary>
-    /// <exception cref="PermanentFailure">There is none, or it does not fit.</exception>
+    /// <summary>Deserializes the subject by the rules for agents' inputs: unknown, missing and null members are refused.</summary>
+    /// <exception cref="PermanentFailure">There is no subject, or it does not fit the type.</exception>
     public T ReadSubject<T>() =>
         Subject is not { } subject ? throw new PermanentFailure("subject: the ballot has none.", ReasonCode.ContractInvalid)
         : AgentValue.TryRead<T>(subject, "subject", out var value, out var problem) ? value!

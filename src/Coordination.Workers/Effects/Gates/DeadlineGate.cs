@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>A call that can hardly end before the deadline is not begun.</summary>
+/// <summary>Refuses a call that is unlikely to end before the deadline.</summary>
 internal sealed class DeadlineGate(SessionSettings settings, StepJournal journal, StepFailures failures) : ICallGate
 {
     public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
@@ -22,7 +22,7 @@ internal sealed class DeadlineGate(SessionSettings settings, StepJournal journal
         return failures.Of(
             call.Intent,
             ReasonCode.DeadlineExceeded,
-            // The attempt's own time may be up long before the run's: the next attempt has more.
+            // The attempt may time out long before the run does, and the next attempt gets a new timeout.
             retryable: !settings.DeadlineIsOfRun,
             pause > TimeSpan.Zero ? pause : null,
             $"The deadline comes before a call of about {expected.TotalMilliseconds:0} ms{after} can end."

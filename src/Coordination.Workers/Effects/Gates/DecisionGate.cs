@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>An effect of a tier needs a decision of its voters that allows exactly this.</summary>
+/// <summary>Refuses an effect with a tier unless a ballot's decision allows exactly this effect.</summary>
 internal sealed class DecisionGate(StepJournal journal, StepFailures failures) : ICallGate
 {
     public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
@@ -22,7 +22,7 @@ internal sealed class DecisionGate(StepJournal journal, StepFailures failures) :
         return admission.Refusal is null ? null : await DeniedAsync(call.Intent, admission.Refusal);
     }
 
-    /// <summary>The decision was used by another effect at this moment.</summary>
+    /// <summary>Builds the failure for a decision that another effect consumed concurrently.</summary>
     public async Task<EffectFailure> TakenAsync(EffectIntent intent)
     {
         var now = await journal.AdmitAsync(intent, CancellationToken.None);

@@ -2,12 +2,12 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>A business effect that may be made once in a while is refused while another step has it.</summary>
+/// <summary>Refuses a business effect that another step has reserved within its deduplication window.</summary>
 internal sealed class OncePerGate(SessionSettings settings, StepJournal journal, StepFailures failures) : ICallGate
 {
     public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
     {
-        // Who has begun it has it.
+        // A step that has already started the effect skips this check.
         if (call.Intent.Guard is not { } guard || call.Known is not null || await journal.HolderAsync(guard) is not { } holder)
         {
             return null;
@@ -17,7 +17,7 @@ internal sealed class OncePerGate(SessionSettings settings, StepJournal journal,
         return isOurs || holder.Until <= journal.Now ? null : await RefusedAsync(call.Intent, holder);
     }
 
-    /// <summary>Another step took it at this moment.</summary>
+    /// <summary>Builds the failure for a business effect that another step reserved concurrently.</summary>
     public async Task<EffectFailure> TakenAsync(EffectIntent intent) =>
         await RefusedAsync(intent, await journal.HolderAsync(intent.Guard!));
 

@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>A target that fails for the whole fleet gets a tenth more calls, and not a storm of them.</summary>
+/// <summary>Limits the whole fleet's retries to a tenth of a backend's calls, which prevents a retry storm.</summary>
 internal sealed class RetryBudgetGate(SessionSettings settings, StepFailures failures) : ICallGate
 {
     private static readonly TimeSpan UntilBudget = TimeSpan.FromSeconds(10);

@@ -2,12 +2,12 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>A worker waits with its slot for seconds. For more the agent is told, and the step rests unless the agent knows another way.</summary>
+/// <summary>Allows a backoff of seconds in the slot. A longer one is thrown to the agent, and suspends the step unless the agent has a fallback.</summary>
 internal sealed class SlotGate(SessionSettings settings, StepJournal journal, StepFailures failures) : ICallGate
 {
     private static readonly TimeSpan WithSlot = TimeSpan.FromSeconds(5);
 
-    /// <summary>The same in tests of agents, where there is no slot.</summary>
+    /// <summary>The limit in tests of agents, where there is no slot.</summary>
     private static readonly TimeSpan InTests = TimeSpan.FromSeconds(30);
 
     public ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
