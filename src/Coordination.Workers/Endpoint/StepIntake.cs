@@ -142,7 +142,7 @@ internal sealed class StepIntake(
                 break;
         }
 
-        var answer = StepExecutor.Fail(logger, agent, step, StepExecutor.Cancelled, null);
+        var answer = AttemptFailures.Fail(logger, agent, step, AttemptFailures.Cancelled, null);
         work.Send(answers.Of(step, envelope, ref answer, agent));
     }
 

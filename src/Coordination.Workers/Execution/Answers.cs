@@ -17,7 +17,7 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
         catch (ArgumentException exception)
         {
             var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result is too large for a message.");
-            answer = StepExecutor.Fail(logger, agent, order, verdict, exception);
+            answer = AttemptFailures.Fail(logger, agent, order, verdict, exception);
             return To(order, asked, agent, answer.Message);
         }
     }

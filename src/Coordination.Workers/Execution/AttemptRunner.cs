@@ -143,7 +143,7 @@ internal sealed class AttemptRunner(
 
         if (claim.CancelRequested)
         {
-            return (Failed(StepExecutor.Cancelled), Task.CompletedTask);
+            return (Failed(AttemptFailures.Cancelled), Task.CompletedTask);
         }
 
         var limit = StepExecutor.Limit(claim.Order, claim.Envelope, claim.ClaimedAt);
@@ -180,17 +180,17 @@ internal sealed class AttemptRunner(
         logger.AgentIgnoresToken(agent.Type, claim.Order.StepId, claim.Order.RunId, attempt.Cause);
         var outcome = attempt.Cause switch
         {
-            StopCause.CancelRequested => Stopped(StepExecutor.Cancelled with { Detail = Deaf }),
-            StopCause.TimedOut => Stopped(StepExecutor.TimedOut with { Detail = Deaf }),
+            StopCause.CancelRequested => Stopped(AttemptFailures.Cancelled with { Detail = Deaf }),
+            StopCause.TimedOut => Stopped(AttemptFailures.TimedOut with { Detail = Deaf }),
             StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(claim.Order, signal, attempt.Cause)
                 ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
             _ => new AttemptOutcome.Release(),
         };
         return (outcome, execution);
 
-        AttemptOutcome Stopped(Verdict verdict) => Failed(StepExecutor.Doubtful(verdict, session));
+        AttemptOutcome Stopped(Verdict verdict) => Failed(AttemptFailures.Doubtful(verdict, session));
 
-        AttemptOutcome Failed(Verdict verdict) => new AttemptOutcome.Reply(StepExecutor.Fail(logger, agent, claim.Order, verdict, null));
+        AttemptOutcome Failed(Verdict verdict) => new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, claim.Order, verdict, null));
     }
 
     private static async Task StopIfSuspensionIsIgnoredAsync(Attempt attempt, EffectSession session)
@@ -247,7 +247,7 @@ internal sealed class AttemptRunner(
                 // No retry can succeed, and the run would wait for as long as this worker lives.
                 replaced = true;
                 var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result could not be stored.");
-                answer = StepExecutor.Fail(logger, attempt.Agent, attempt.Claim.Order, verdict, exception);
+                answer = AttemptFailures.Fail(logger, attempt.Agent, attempt.Claim.Order, verdict, exception);
                 message = answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref answer, attempt.Agent);
             }
             catch (Exception exception)

@@ -1,0 +1,65 @@
+using Coordination.Contracts;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Workers;
+
+/// <summary>Logs a failed attempt and makes its reply.</summary>
+internal static class AttemptFailures
+{
+    /// <summary>Reports an effect in doubt, because the run decides by it what to compensate.</summary>
+    public static Verdict Doubtful(Verdict verdict, EffectSession? effects) =>
+        effects is { HasDoubt: true }
+            ? verdict with
+            {
+                Reason = ReasonCode.InDoubt,
+                Detail = verdict.Detail ?? "An effect was interrupted, and its outcome is unknown.",
+            }
+            : verdict;
+
+    /// <summary>The attempt was cancelled.</summary>
+    public static readonly Verdict Cancelled = new(FailureClass.Cancelled, ReasonCode.Cancelled);
+
+    /// <summary>The attempt took longer than its timeout or the run's deadline.</summary>
+    public static readonly Verdict TimedOut = new(FailureClass.Timeout, ReasonCode.DeadlineExceeded);
+
+    /// <summary>
+    /// Logs a failure under a new incident id, which is all that the reply carries of the exception. Votes are sealed until the ballot closes, and a
+    /// message could reveal the choice, so only the stack trace of a voter's failure is logged.
+    /// </summary>
+    public static StepAnswer Fail(ILogger logger, AgentRegistration agent, StepOrder order, Verdict verdict, Exception? exception)
+    {
+        var incident = Guid.CreateVersion7().ToString("N");
+        if (order is VoteOrder vote)
+        {
+            logger.VoteFailed(
+                agent.Type,
+                order.RunId,
+                vote.Round,
+                verdict.Class,
+                verdict.Reason,
+                exception is null ? verdict.Detail : StackTraceOf(exception),
+                incident
+            );
+            return StepAnswer.Abstained(agent, vote, verdict, incident);
+        }
+
+        logger.StepFailed(
+            exception,
+            agent.Type,
+            order.StepId,
+            order.RunId,
+            order.Attempt,
+            verdict.Class,
+            verdict.Reason,
+            verdict.Detail,
+            incident
+        );
+        return StepAnswer.Failed(order, verdict, incident);
+    }
+
+    private static string StackTraceOf(Exception exception)
+    {
+        var cause = exception.GetBaseException();
+        return $"{exception.GetType().Name}{(ReferenceEquals(cause, exception) ? "" : $" by {cause.GetType().Name}")}{Environment.NewLine}{cause.StackTrace}";
+    }
+}
