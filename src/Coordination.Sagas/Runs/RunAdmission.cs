@@ -5,19 +5,19 @@ using Coordination.Persistence;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>What becomes of the submission of a run that is not stored yet.</summary>
-internal abstract record Admission
+internal abstract record SubmissionVerdict
 {
-    private Admission() { }
+    private SubmissionVerdict() { }
 
-    internal sealed record Start(ParentRun? Parent) : Admission;
+    internal sealed record Start(ParentRun? Parent) : SubmissionVerdict;
 
     /// <summary>An unfinished run has the same business scope, and the submitter shares its result.</summary>
-    internal sealed record Join(Guid RunId) : Admission;
+    internal sealed record Join(Guid RunId) : SubmissionVerdict;
 
     /// <summary>The submission is delivered again after the delay.</summary>
-    internal sealed record Defer(TimeSpan Delay) : Admission;
+    internal sealed record Defer(TimeSpan Delay) : SubmissionVerdict;
 
-    internal sealed record Reject(List<Problem> Problems) : Admission;
+    internal sealed record Reject(List<Problem> Problems) : SubmissionVerdict;
 }
 
 /// <summary>Checks a submission's sender, plan, tenant, run tree and business scope. It writes nothing.</summary>
@@ -27,11 +27,11 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
     private const int MinimumHops = 3;
 
     private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
-    private static readonly Admission.Defer ForAnnouncement = new(TimeSpan.FromMilliseconds(300));
-    private static readonly Admission.Defer ForEndOfScope = new(TimeSpan.FromSeconds(1));
+    private static readonly SubmissionVerdict.Defer ForAnnouncement = new(TimeSpan.FromMilliseconds(300));
+    private static readonly SubmissionVerdict.Defer ForEndOfScope = new(TimeSpan.FromSeconds(1));
 
     /// <exception cref="MessageRefusedException">A team names another team's step as the parent.</exception>
-    public async ValueTask<Admission> CheckAsync(SubmitRun submission, RunDelivery delivery)
+    public async ValueTask<SubmissionVerdict> CheckAsync(SubmitRun submission, RunDelivery delivery)
     {
         var (work, cause, team, token) = delivery;
         var known = await store.KnownAgentsAsync(work, submission.Plan, token);
@@ -48,20 +48,20 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
         if (isPlanInvalid && await MayBeAnnouncedAsync(submission, cause, known, work, token))
             return ForAnnouncement;
         if (problems.Count > 0)
-            return new Admission.Reject(problems);
+            return new SubmissionVerdict.Reject(problems);
 
         var holder = submission.BusinessScope is { } scope
             ? await store.RunOfScopeAsync(work, cause.Tenant, submission.Requester, scope, token)
             : null;
         return holder switch
         {
-            null => new Admission.Start(parent),
+            null => new SubmissionVerdict.Start(parent),
             // Joining a run that is being cancelled or compensated would only share its failure.
             { IsEnding: true } => ForEndOfScope,
-            { } other when team is not null && Watchers.JoinRefusal(team, other.WatchedBy) is { } conflict => new Admission.Reject([
+            { } other when team is not null && Watchers.JoinRefusal(team, other.WatchedBy) is { } conflict => new SubmissionVerdict.Reject([
                 conflict,
             ]),
-            { } other => new Admission.Join(other.RunId),
+            { } other => new SubmissionVerdict.Join(other.RunId),
         };
     }
 

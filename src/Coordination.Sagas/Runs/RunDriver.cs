@@ -57,21 +57,21 @@ public sealed class RunDriver
         var (submission, delivery) = (context.Message, RunDelivery.Of(context));
         var (work, cause, team, _) = delivery;
         var verdict = await admission.CheckAsync(submission, delivery);
-        context.Saga.IsNothing = verdict is not Admission.Start;
+        context.Saga.IsNothing = verdict is not SubmissionVerdict.Start;
         switch (verdict)
         {
-            case Admission.Start(var parent):
+            case SubmissionVerdict.Start(var parent):
                 await BeginAsync(submission, parent, context.Saga, delivery);
                 break;
-            case Admission.Join(var running):
+            case SubmissionVerdict.Join(var running):
                 store.Joined(work, submission.RunId, running);
                 mail.Joined(work, cause, submission.RunId, running);
                 logger.RunJoined(submission.RunId, running, submission.BusinessScope!);
                 break;
-            case Admission.Defer(var delay):
+            case SubmissionVerdict.Defer(var delay):
                 mail.Later(work, cause, team, submission, delay);
                 break;
-            case Admission.Reject(var problems):
+            case SubmissionVerdict.Reject(var problems):
                 store.Refused(work, submission.RunId, cause, team, problems);
                 mail.Refused(work, cause, submission.RunId, problems);
                 await writer.NotifyEndAsync(submission.RunId, submission.Parent, delivery);
