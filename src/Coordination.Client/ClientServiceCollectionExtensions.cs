@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds the clients to a program that neither hosts runs nor carries out steps.</summary>
+/// <summary>Registers the clients in a program that neither hosts runs nor executes steps.</summary>
 public static class ClientServiceCollectionExtensions
 {
     /// <summary>
@@ -14,7 +14,7 @@ public static class ClientServiceCollectionExtensions
     /// <param name="services">The program's services.</param>
     /// <param name="connectionString"><c>Host=...;Database=...;Username=...;Password=...</c> or <c>postgres://user:password@host:5432/name</c></param>
     /// <param name="configure">Further settings.</param>
-    /// <exception cref="InvalidOperationException">The program has a store: there <c>AddRunClient</c> is enough.</exception>
+    /// <exception cref="InvalidOperationException">The program already has a store. Use <c>AddRunClient</c> instead.</exception>
     public static IServiceCollection AddCoordinationClient(
         this IServiceCollection services,
         string connectionString,
@@ -25,7 +25,7 @@ public static class ClientServiceCollectionExtensions
         services.AddPostgres(store =>
         {
             store.ConnectionString = connectionString;
-            // Nothing delivers from here: a host may take it at once.
+            // This process delivers no messages, so a host may take them from the outbox immediately.
             store.Grace = TimeSpan.Zero;
             configure?.Invoke(store);
         });

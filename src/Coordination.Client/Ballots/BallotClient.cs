@@ -6,7 +6,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Opens ballots, watches and steers them. Works on the database alone: it takes questions while the broker is down.</summary>
+/// <summary>Opens, reads, answers and cancels ballots. It needs only the database, so it accepts requests while the broker is down.</summary>
 public sealed class BallotClient
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
@@ -18,7 +18,7 @@ public sealed class BallotClient
     private readonly BallotQueries queries;
     private readonly TimeProvider time;
 
-    /// <summary>Made by the container: <c>services.AddRunClient()</c>.</summary>
+    /// <summary>Creates the client. Register it with <c>services.AddRunClient()</c> and resolve it from the container.</summary>
     public BallotClient(IUnitOfWorkFactory units, EnvelopeFactory envelopes, TimeProvider time)
     {
         this.units = units;
@@ -27,9 +27,9 @@ public sealed class BallotClient
         queries = new BallotQueries(units);
     }
 
-    /// <summary>Stores the request; it leaves for the ballot service after the commit, which opens the ballot or refuses it.</summary>
+    /// <summary>Stores the request. After the commit it is sent to the ballot service, which opens or rejects the ballot.</summary>
     /// <returns>The ballot's id.</returns>
-    /// <exception cref="ArgumentException">It breaks a rule every ballot has to keep, or is larger than 256 KB.</exception>
+    /// <exception cref="ArgumentException">The request breaks a rule that applies to every ballot, or is larger than 256 KB.</exception>
     public async Task<Guid> OpenAsync(BallotRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -55,12 +55,12 @@ public sealed class BallotClient
         return message.BallotId;
     }
 
-    /// <summary>A person's answer to a ballot the voters could not decide.</summary>
+    /// <summary>Submits a person's answer to a ballot that the voters could not decide.</summary>
     /// <param name="ballotId">The ballot.</param>
-    /// <param name="option">One of its options; null: none of them, nothing may be done.</param>
+    /// <param name="option">One of the ballot's options, or null to reject all of them and allow no action.</param>
     /// <param name="answeredBy">Who answers, for the record.</param>
-    /// <param name="note">Why, up to 500 characters.</param>
-    /// <param name="tenant">The ballot's; null: <c>default</c>.</param>
+    /// <param name="note">The reason, up to 500 characters.</param>
+    /// <param name="tenant">The ballot's tenant. Null means the tenant of the calling step, or <c>default</c> outside a step.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task AnswerAsync(
         Guid ballotId,
@@ -101,7 +101,7 @@ public sealed class BallotClient
             cancellationToken
         );
 
-    /// <summary>Says afterwards which option was right: the record of the voters counts in later ballots.</summary>
+    /// <summary>Reports afterwards which option was correct. The voters' track record counts in later ballots.</summary>
     public Task ReportOutcomeAsync(
         Guid ballotId,
         string right,
@@ -120,14 +120,14 @@ public sealed class BallotClient
             cancellationToken
         );
 
-    /// <summary>The ballot as it stands; null when nothing is known of it (yet).</summary>
+    /// <summary>Returns the ballot's current state, or null if the ballot is not known yet.</summary>
     public Task<BallotInfo?> GetAsync(Guid ballotId, CancellationToken cancellationToken = default) =>
         queries.FindAsync(ballotId, cancellationToken);
 
-    /// <summary>Ballots, the one opened last first.</summary>
-    /// <param name="status">Only those: <c>voting</c>, <c>people</c> or <c>decided</c>; null: all.</param>
-    /// <param name="runId">Only those of this run; null: all.</param>
-    /// <param name="limit">How many at most.</param>
+    /// <summary>Lists ballots, the most recently opened first.</summary>
+    /// <param name="status">Filters by status: <c>voting</c>, <c>people</c> or <c>decided</c>. Null means all.</param>
+    /// <param name="runId">Filters by run. Null means all.</param>
+    /// <param name="limit">The maximum number of ballots.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<IReadOnlyList<BallotInfo>> ListAsync(
         string? status = null,
@@ -136,12 +136,12 @@ public sealed class BallotClient
         CancellationToken cancellationToken = default
     ) => queries.ListAsync(status, runId, limit, cancellationToken);
 
-    /// <summary>Everything that happened to a ballot, votes and reasons included; empty while votes are sealed.</summary>
+    /// <summary>Returns the ballot's full record, including votes and reasons. It is empty while the votes are sealed.</summary>
     public Task<IReadOnlyList<BallotLine>> RecordAsync(Guid ballotId, CancellationToken cancellationToken = default) =>
         queries.RecordAsync(ballotId, cancellationToken);
 
     /// <summary>Waits until the ballot is decided or refused.</summary>
-    /// <exception cref="TimeoutException">It was not, in time; the message says how it stood.</exception>
+    /// <exception cref="TimeoutException">The timeout elapsed first. The message gives the ballot's last status.</exception>
     public async Task<BallotInfo> WaitAsync(Guid ballotId, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         var started = time.GetTimestamp();
@@ -154,7 +154,7 @@ public sealed class BallotClient
             }
             catch (Exception error) when (Outage.Is(error))
             {
-                // A database that restarts is waited for, too.
+                // Keep polling during a database outage, for example a restart.
             }
 
             if (ballot is { IsTerminal: true })
@@ -174,11 +174,11 @@ public sealed class BallotClient
         }
     }
 
-    /// <summary>Stores what a person says about a ballot, with the commit of a unit of work.</summary>
+    /// <summary>Adds a ballot message to a unit of work. It is sent after the commit.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
     internal void Say(IUnitOfWork work, IBallotMessage message, string tenant)
     {
-        // A message that breaks its contract would be parked where the caller does not look.
+        // An invalid message would become a dead letter, and the caller would not notice.
         if (ContractReader.Check(message) is [var problem, ..])
         {
             throw new ArgumentException(problem.Message, nameof(message));

@@ -1,54 +1,54 @@
 namespace Coordination.Workers;
 
-/// <summary>A ballot as it stands. It tells nothing of votes before the voting is over, and a team no more of the voting than its result.</summary>
+/// <summary>The current state of a ballot. It reveals no votes before voting ends, and a team sees only the result of the voting.</summary>
 public sealed record BallotInfo
 {
     public required Guid BallotId { get; init; }
     public required string Tenant { get; init; }
 
-    /// <summary>The run whose step waits for it, if one does.</summary>
+    /// <summary>The run whose step waits for the ballot, if any.</summary>
     public Guid? RunId { get; init; }
 
-    /// <summary>Name and version.</summary>
+    /// <summary>The name and version of the ballot policy.</summary>
     public required string Policy { get; init; }
     public required string Tier { get; init; }
     public required string Requester { get; init; }
     public required string Question { get; init; }
     public required IReadOnlyList<string> Options { get; init; }
 
-    /// <summary>Number of voters; 0 where a team asks.</summary>
+    /// <summary>The number of voters; 0 when read with a team's login.</summary>
     public required int Voters { get; init; }
 
-    /// <summary>Of voting, from 1; 0 where a team asks.</summary>
+    /// <summary>The voting round, counted from 1; 0 when read with a team's login.</summary>
     public required int Round { get; init; }
 
     /// <summary><c>voting</c>, <c>people</c> (people are asked), <c>decided</c>, or <c>refused</c> (never opened).</summary>
     public required string Status { get; init; }
 
-    /// <summary>How the voting ended: DECIDED or a reason code; why it was refused; null while it goes on.</summary>
+    /// <summary>How the voting ended (DECIDED or a reason code), or why the ballot was refused. Null while voting continues.</summary>
     public string? Outcome { get; init; }
 
-    /// <summary>What was decided; null: nothing may be done, or not decided yet.</summary>
+    /// <summary>The chosen option. Null if the ballot is undecided or allows no action.</summary>
     public string? Option { get; init; }
 
     /// <summary><c>votes</c>, <c>arbiter</c>, <c>safe-option</c>, <c>people</c> or <c>nobody</c>.</summary>
     public string? DecidedBy { get; init; }
 
-    /// <summary>People who have to agree; null while nobody is asked.</summary>
+    /// <summary>The number of people who must agree. Null unless people are asked.</summary>
     public int? People { get; init; }
     public DateTimeOffset? OpenedAt { get; init; }
 
-    /// <summary>When the phase it is in ends by itself.</summary>
+    /// <summary>When the current phase times out.</summary>
     public DateTimeOffset? EndsAt { get; init; }
     public DateTimeOffset? DecidedAt { get; init; }
 
-    /// <summary>Why it was not opened, as JSON.</summary>
+    /// <summary>The reasons why the ballot was refused, as JSON.</summary>
     public string? Problems { get; init; }
 
-    /// <summary>Nothing more will happen.</summary>
+    /// <summary>Whether the ballot is decided or refused, and so will not change again.</summary>
     public bool IsTerminal => Status is "decided" or "refused";
 
-    /// <summary>What allows the effect of <see cref="Option"/>; null where nothing may be done.</summary>
+    /// <summary>The token that authorizes the effect of <see cref="Option"/>. Null if no action is allowed.</summary>
     public DecisionToken? Token => Option is { } option && Status == "decided" ? new DecisionToken(BallotId, option) : null;
 }
 

@@ -4,7 +4,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Reads ballots through the views <c>own_ballot</c> and <c>own_ballot_rejection</c>, which show a team what is its own, and their records.</summary>
+/// <summary>Reads ballots and their records. The views <c>own_ballot</c> and <c>own_ballot_rejection</c> show a team only its own rows.</summary>
 internal sealed class BallotQueries(IUnitOfWorkFactory units)
 {
     private const string Columns =

@@ -1,9 +1,9 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// Names the decision that allows an effect. Allows one effect, with exactly the arguments the option was put to the vote with; what it names is looked up when the effect
-/// is made.
+/// Identifies the decision that authorizes an effect. It authorizes one effect, with exactly the arguments of the option that was voted on. The decision is looked up
+/// when the effect is executed.
 /// </summary>
 /// <param name="BallotId">The decided ballot.</param>
-/// <param name="Option">What was decided.</param>
+/// <param name="Option">The chosen option.</param>
 public sealed record DecisionToken(Guid BallotId, string Option);

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The contract under which a step is asked for whose input has references. Workers of earlier releases would hand them to their agents as they are; they speak no such contract and
-/// leave the step to others.
+/// The contract under which a step is dispatched if its input contains body references. Workers of earlier releases would pass the references to their agents unresolved.
+/// They do not support this contract, so they leave the step to other workers.
 /// </summary>
 internal static class BodyContract
 {
@@ -12,21 +12,21 @@ internal static class BodyContract
     private const string OfAny = Prefix + "v1";
     private const int Longest = 100;
 
-    /// <param name="contract">The contract that the plan asks for; null: any of the agent.</param>
-    /// <param name="input">What the step is given.</param>
+    /// <param name="contract">The contract that the plan requires; null accepts any contract of the agent.</param>
+    /// <param name="input">The step's input.</param>
     public static string? Of(string? contract, JsonElement input) =>
         !BodyReference.IsIn(input) ? contract
         : contract is null ? OfAny
-        // Too long a name would be refused.
+        // With the prefix, the name would be too long and be rejected.
         : contract.Length > Longest - Prefix.Length ? contract
         : Prefix + contract;
 
-    /// <summary>What the plan asks for; null: any of the agent.</summary>
+    /// <summary>Returns the contract that the plan requires; null accepts any contract of the agent.</summary>
     public static string? Planned(string? contract) =>
         contract == OfAny ? null
         : contract?.StartsWith(Prefix, StringComparison.Ordinal) is true ? contract[Prefix.Length..]
         : contract;
 
-    /// <summary>All under which an agent of this one may be asked.</summary>
+    /// <summary>Returns every contract name under which an agent with this contract can receive a step.</summary>
     public static IReadOnlyList<string> SpokenBy(string contract) => [contract, OfAny, Prefix + contract];
 }

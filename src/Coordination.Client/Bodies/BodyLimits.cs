@@ -3,19 +3,19 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>How large what travels beside messages may be, in bytes of JSON.</summary>
+/// <summary>Size limits for values that are stored outside messages, in bytes of JSON.</summary>
 internal static class BodyLimits
 {
-    /// <summary>One value: an output, the result of an effect or a model's answer. All inputs written in one plan, too.</summary>
+    /// <summary>The limit for one value (an output, an effect's result or a model response), and for all inputs written in one plan.</summary>
     public const int Most = 8 * 1024 * 1024;
 
-    /// <summary>What is put together of several, for example a step's input with the outputs it takes.</summary>
+    /// <summary>The limit for a value that is assembled from several, for example a step's input with the outputs it uses.</summary>
     public const int MostTogether = 2 * Most;
 
-    /// <summary>For a message that is looked at before its large parts are put aside.</summary>
+    /// <summary>The limits for validating a message before its large parts are extracted.</summary>
     public static readonly ContractLimits WholeMessage = new() { MaxBodyBytes = Most + ContractLimits.Default.MaxBodyBytes };
 
-    /// <summary>What a receiver would refuse in a message if it travelled whole.</summary>
+    /// <summary>Returns the problems that a receiver would report if the message were sent with its large parts inline.</summary>
     public static IReadOnlyList<Problem> Check(object message)
     {
         var contract = ContractCatalog.For(message.GetType());

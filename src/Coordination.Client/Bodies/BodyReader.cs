@@ -5,10 +5,10 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers;
 
-/// <summary>Reads the table <c>stored_body</c> and puts its values where references stand for them. No reference leads out of its run, and what is read has the hash it is named by.</summary>
+/// <summary>Resolves body references from the table <c>stored_body</c>. A reference resolves only within its run, and each value's hash is verified.</summary>
 internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationToken, Task<IReadOnlyList<byte[]>>> query)
 {
-    /// <summary>A stored value; null: it is not there, or not whole.</summary>
+    /// <summary>Returns a stored value, or null if it is missing, incomplete or does not match its hash.</summary>
     public async Task<byte[]?> FindAsync(Guid runId, BodyReference reference, CancellationToken cancellationToken)
     {
         var found = await query(BodyTable.Read(sql, runId, reference.Hash), cancellationToken);
@@ -19,7 +19,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
 
         var text = new byte[reference.Bytes];
         var written = 0;
-        // What somebody has added to a whole value is none of it.
+        // Ignore any pieces that were appended to a complete value.
         foreach (var piece in found.TakeWhile(piece => piece.Length <= text.Length - written))
         {
             piece.CopyTo(text, written);
@@ -29,12 +29,12 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
         return BodyReference.To(text).Hash == reference.Hash ? text : null;
     }
 
-    /// <summary>The value with everything in its place.</summary>
+    /// <summary>Returns the value with all references resolved.</summary>
     /// <param name="runId">The run it belongs to.</param>
-    /// <param name="value">With references or without.</param>
-    /// <param name="name">What it is, for a person: <c>input</c>.</param>
+    /// <param name="value">The value, which may contain references.</param>
+    /// <param name="name">The value's name in error messages, for example <c>input</c>.</param>
     /// <param name="cancellationToken">Cancels.</param>
-    /// <exception cref="BodyFault">A reference leads nowhere, or all together are too large.</exception>
+    /// <exception cref="BodyFault">A reference cannot be resolved, or the resolved values are too large in total.</exception>
     public async Task<JsonElement> WholeAsync(Guid runId, JsonElement value, string name, CancellationToken cancellationToken)
     {
         if (!BodyReference.IsIn(value))
@@ -43,7 +43,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
         }
 
         var references = In(value, name).ToList();
-        // Of a part only the size of its whole is known before it is read.
+        // The size of a part is unknown until it is read, so only references to whole values count here.
         Bounded(references.Where(reference => reference.At.Length == 0).Sum(reference => (long)reference.Bytes), name);
         var parts = new Dictionary<BodyReference, byte[]>();
         foreach (var body in references.Distinct().GroupBy(reference => reference with { At = "" }))
@@ -145,7 +145,7 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
         }
     }
 
-    /// <summary>Members that were put aside together, in an object that was given more of them afterwards.</summary>
+    /// <summary>Writes the members of an externally stored object into the object that references it and later gained more members.</summary>
     private static void WriteMembers(Utf8JsonWriter writer, byte[] text)
     {
         using var document = JsonDocument.Parse(text);
@@ -159,5 +159,5 @@ internal sealed class BodyReader(SqlDialect sql, Func<Statement, CancellationTok
     }
 }
 
-/// <summary>A value cannot be put together again. The words are for people.</summary>
+/// <summary>A value cannot be reassembled from its stored parts. The message is meant for users.</summary>
 internal sealed class BodyFault(string message) : InvalidOperationException(message);

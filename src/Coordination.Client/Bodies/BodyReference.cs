@@ -6,21 +6,21 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Stands in a message for a large JSON value of the same run: <c>{"coordination:body":{"hash":"...","bytes":123}}</c>. With <c>at</c>, a JSON pointer, it names a part of
-/// the value. Where the object has further members, they belong to the value, which is an object then.
+/// Replaces a large JSON value of the same run in a message: <c>{"coordination:body":{"hash":"...","bytes":123}}</c>. With <c>at</c>, a JSON pointer, it refers to a part
+/// of the value. If the object has further members, the value is an object and includes those members.
 /// </summary>
 /// <param name="Hash">SHA-256 of the value's text, in hexadecimal digits.</param>
 /// <param name="Bytes">Length of the text.</param>
-/// <param name="At">Which part of the value; empty: all of it.</param>
+/// <param name="At">A JSON pointer to a part of the value; empty for the whole value.</param>
 internal sealed record BodyReference(string Hash, int Bytes, string At = "")
 {
-    /// <summary>Nobody else's: an object of a user that has such a member is put aside like a large one, and so never read as a reference.</summary>
+    /// <summary>The reserved member name. A user's object with this member is stored externally, so it is never mistaken for a reference.</summary>
     public const string Member = "coordination:body";
 
-    /// <summary>Names a text.</summary>
+    /// <summary>Creates the reference to a JSON text.</summary>
     public static BodyReference To(byte[] text) => new(Convert.ToHexStringLower(SHA256.HashData(text)), text.Length);
 
-    /// <summary>Whether there is any in a value.</summary>
+    /// <summary>Whether the value contains a reference.</summary>
     public static bool IsIn(JsonElement value)
     {
         if (value.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
@@ -28,7 +28,7 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
             return false;
         }
 
-        // Most values have none, and are not walked through. Behind escapes a name could hide.
+        // Most values contain no reference, so search the text before walking the tree. An escape sequence could hide the name.
         var text = JsonMarshal.GetRawUtf8Value(value);
         return (text.IndexOf("coordination:body"u8) >= 0 || text.IndexOf("\\u"u8) >= 0) && Has(value);
     }
@@ -44,7 +44,7 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
             _ => false,
         };
 
-    /// <summary>The reference that an object is; null: it is none.</summary>
+    /// <summary>Parses an object as a reference; returns null if it is not one.</summary>
     public static BodyReference? Of(JsonElement value) =>
         value.ValueKind == JsonValueKind.Object
         && value.TryGetProperty(Member, out var named)
@@ -61,7 +61,7 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
             )
             : null;
 
-    /// <summary>What a pointer names in a value. Where it leads into one that is stored elsewhere, a reference to that part: whoever reads it finds out whether it is there.</summary>
+    /// <summary>Evaluates a JSON pointer. If it leads into a stored value, returns a reference to that part without checking that the part exists.</summary>
     public static JsonElement? Find(JsonElement value, string pointer)
     {
         if (!IsIn(value))
@@ -84,7 +84,7 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
         }
     }
 
-    /// <summary>Bytes of a value with everything in its place; of parts the size of what they are part of is counted.</summary>
+    /// <summary>Returns the value's size in bytes with references resolved. A reference to a part counts as the whole stored value.</summary>
     public static long WholeSizeOf(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length + (IsIn(value) ? Named(value) : 0);
 
     private static long Named(JsonElement value) =>
@@ -112,6 +112,6 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
 
     public JsonElement ToJson() => PlainJson.Written(WriteTo);
 
-    /// <summary>The same as text in UTF-8.</summary>
+    /// <summary>Returns the reference as UTF-8 JSON.</summary>
     public byte[] ToText() => PlainJson.Text(WriteTo);
 }

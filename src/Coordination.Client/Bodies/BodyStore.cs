@@ -3,27 +3,26 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Writes the table <c>stored_body</c>: large values of a run, in pieces, by their hash. They are there before the message that names them, by statements of their own:
-/// nobody who commits at the same moment waits for them. The same value is stored once for a run, whoever brings it again.
+/// Writes a run's large values to the table <c>stored_body</c>, in pieces, keyed by hash. Separate statements store them before the message that references them, so
+/// concurrent commits do not wait for them. Equal values are stored once per run.
 /// </summary>
 internal sealed class BodyStore(IUnitOfWorkFactory units)
 {
     private const int PieceBytes = 256 * 1024;
 
-    // A statement should be over soon, and not every piece wait for the disk by itself.
+    // Pieces per statement: few enough for a short statement, but enough to avoid one disk flush per piece.
     private const int AtOnce = 8;
 
-    /// <summary>Reads them.</summary>
     public BodyReader Reader { get; } =
         new(
             units.Dialect,
             (statement, cancellationToken) => units.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
         );
 
-    /// <summary>Returns when all are on the disk.</summary>
+    /// <summary>Stores the values and returns when all of them are durable.</summary>
     /// <param name="runId">The run.</param>
     /// <param name="bodies">The values by their hashes.</param>
-    /// <param name="isPayload">Whoever may read what steps are given and give may read them; else they are the journal's.</param>
+    /// <param name="isPayload">True if readers of step inputs and outputs may read the values; false if they belong to the journal.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async Task StoreAsync(
         Guid runId,
@@ -38,7 +37,7 @@ internal sealed class BodyStore(IUnitOfWorkFactory units)
         }
     }
 
-    /// <summary>The same for a unit of work, which does not share its transaction then.</summary>
+    /// <summary>Returns the insert statements for a unit of work. They exclude it from the group commit.</summary>
     public static IEnumerable<Statement> Insertions(
         SqlDialect sql,
         Guid runId,

@@ -3,7 +3,7 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The statements for the table <c>stored_body</c>. On PostgreSQL they are functions: a team's role reads what it can name, and has no right to the table.
+/// The statements for the table <c>stored_body</c>. PostgreSQL uses functions: a team's role has no table privileges and reads only values whose key it knows.
 /// </summary>
 internal static class BodyTable
 {
@@ -17,7 +17,7 @@ internal static class BodyTable
             ("hash", hash, ColumnKind.Text)
         );
 
-    /// <summary>Stores pieces that follow each other. Said again, they are young again: what was left of a submission that never came is removed after some days.</summary>
+    /// <summary>Stores consecutive pieces. Storing them again renews their timestamp, because orphaned pieces are deleted after some days.</summary>
     public static Statement Store(SqlDialect sql, Guid runId, string hash, (int Piece, byte[] Bytes)[] pieces, bool isPayload)
     {
         StatementParameter[] named =

@@ -4,30 +4,30 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Takes the large parts out of JSON and leaves references in their places. What is small stays where it is, for whoever needs only that. The same value gives the same
-/// references in any process: a plan that is submitted again is the same plan.
+/// Replaces the large parts of a JSON value with references. Small parts stay inline for readers that need nothing else. The result is the same in every process, so a
+/// resubmitted plan is recognized as the same plan.
 /// </summary>
 internal sealed class LargeParts
 {
-    /// <summary>What a reference takes at most.</summary>
+    /// <summary>The maximum size of a reference in bytes.</summary>
     public const int OfReference = 112;
 
     private readonly Dictionary<string, byte[]> bodies = new(StringComparer.Ordinal);
 
-    /// <summary>What was taken out, by its hash.</summary>
+    /// <summary>The extracted values by hash.</summary>
     public IReadOnlyDictionary<string, byte[]> Bodies => bodies;
 
-    /// <summary>The value with at most <paramref name="most"/> bytes, which are more than a reference takes.</summary>
+    /// <summary>Reduces the value to at most <paramref name="most"/> bytes. The limit must exceed the size of a reference.</summary>
     public JsonElement TakeFrom(JsonElement value, int most)
     {
-        // Sizes, and the names of members, are those of the text as it is stored.
+        // Normalize first, so that sizes and member names match the stored text.
         var plain = PlainJson.Written(value.WriteTo);
         return PlainJson.Written(writer => Write(writer, plain, most));
     }
 
     /// <summary>
-    /// An object with at most so many bytes, where taking out whole members is enough. What has references of its own stays: a value that is put aside has none to be
-    /// followed.
+    /// Extracts whole members, the largest first, until the object fits the limit or no member is left. Members that contain references stay inline, because references
+    /// inside a stored value are not resolved.
     /// </summary>
     public JsonElement TakeMembersFrom(JsonElement value, int most)
     {
@@ -108,11 +108,11 @@ internal sealed class LargeParts
         reference.WriteTo(writer);
     }
 
-    /// <summary>An object that its author has given the reserved member. Where it is put aside as a whole, nobody takes it for a reference.</summary>
+    /// <summary>Whether a user's object has the reserved member. Such an object is extracted whole, so it is not mistaken for a reference.</summary>
     private static bool IsNamedAsReference(JsonElement value) =>
         value.ValueKind == JsonValueKind.Object && value.TryGetProperty(BodyReference.Member, out _);
 
-    /// <summary>Bytes that are left of an object or an array when its large parts are taken out.</summary>
+    /// <summary>Returns the size in bytes of an object or array after its large parts are extracted.</summary>
     private static int SizeWithout(JsonElement value, int most) =>
         value.ValueKind switch
         {

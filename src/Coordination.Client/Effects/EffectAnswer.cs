@@ -4,7 +4,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>A person's word about an effect in doubt.</summary>
+/// <summary>A manual resolution of an effect in doubt.</summary>
 internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, string? By, string? Note)
 {
     /// <summary>The answer's schema, with that of the call's result.</summary>
@@ -22,7 +22,7 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
             ["required"] = new JsonArray("verdict"),
         };
 
-    /// <summary>A record of the effect that says it.</summary>
+    /// <summary>Converts a journal record of the effect into the signal record for this resolution.</summary>
     public JournalRecord In(JournalRecord record) =>
         record with
         {
@@ -32,7 +32,7 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
                 {
                     EffectVerdict.Happened => EffectStatus.Succeeded,
                     EffectVerdict.DidNotHappen => EffectStatus.NotDone,
-                    // Decided: the run goes back. Not the code IN_DOUBT, which would ask a person once more.
+                    // The decision is to compensate. The code must not be IN_DOUBT, which would ask a person again.
                     _ => EffectStatus.GivenUp,
                 }
             ),
@@ -41,7 +41,7 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
             Detail = Text.Bounded($"{By ?? "a person"} said: {Words.Of(Verdict)}{(Note is null ? "" : ": " + Note)}", 500),
         };
 
-    /// <summary>Null when it says nothing that can be understood.</summary>
+    /// <summary>Parses an answer; returns null if it has no valid verdict.</summary>
     public static EffectAnswer? Read(JsonElement answer)
     {
         string? Word(string name) =>
@@ -68,12 +68,12 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
     }
 }
 
-/// <summary>What a person said about an effect in doubt.</summary>
+/// <summary>A person's verdict on an effect in doubt.</summary>
 internal enum EffectVerdict
 {
     Happened,
     DidNotHappen,
 
-    /// <summary>Give the step up and undo what the run has done.</summary>
+    /// <summary>Abandon the step and compensate the run.</summary>
     Compensate,
 }

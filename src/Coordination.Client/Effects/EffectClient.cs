@@ -2,24 +2,24 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Shows effects and journals. Made by the container: <c>services.AddRunClient()</c>.</summary>
+/// <summary>Reads effects and journals. Register it with <c>services.AddRunClient()</c>.</summary>
 public sealed class EffectClient
 {
     private const int Page = 1_000;
     private readonly IUnitOfWorkFactory units;
     private readonly JournalReader journal;
 
-    /// <summary>Made by the container.</summary>
+    /// <summary>Creates the client. Normally it is resolved from the container.</summary>
     public EffectClient(IUnitOfWorkFactory units)
     {
         this.units = units;
         journal = new JournalReader(units);
     }
 
-    /// <summary>Effects, the one changed last first.</summary>
-    /// <param name="runId">Only of this run.</param>
-    /// <param name="status">Only with this status, see <see cref="EffectInfo.Status"/>.</param>
-    /// <param name="limit">At most so many.</param>
+    /// <summary>Lists effects, the most recently changed first.</summary>
+    /// <param name="runId">Filters by run.</param>
+    /// <param name="status">Filters by status; see <see cref="EffectInfo.Status"/>.</param>
+    /// <param name="limit">The maximum number of effects.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<IReadOnlyList<EffectInfo>> ListAsync(
         Guid? runId = null,
@@ -60,7 +60,7 @@ public sealed class EffectClient
         );
     }
 
-    /// <summary>A run's journal from <paramref name="after"/> on, oldest first.</summary>
+    /// <summary>Returns a run's journal records after the sequence number <paramref name="after"/>, oldest first.</summary>
     public async Task<IReadOnlyList<JournalLine>> JournalAsync(
         Guid runId,
         long after = 0,
@@ -87,10 +87,10 @@ public sealed class EffectClient
         ];
 
     /// <summary>
-    /// Reads a run's whole journal and checks it: no gap, no changed record, and an effect's row says what its records say (so records cut off at the end are
-    /// found, too).
+    /// Verifies a run's whole journal: no record is missing or changed, and each effect's row agrees with its records. The last check also detects records that were
+    /// removed from the end.
     /// </summary>
-    /// <returns>How many records there are, and the first thing that is wrong; null when all is well.</returns>
+    /// <returns>The number of records and the first fault, which is null if the journal is intact.</returns>
     public async Task<(long Records, string? Fault)> VerifyAsync(Guid runId, CancellationToken cancellationToken = default)
     {
         var records = new List<JournalRecord>();
@@ -99,7 +99,7 @@ public sealed class EffectClient
         {
             var effects = await ListAsync(runId, limit: int.MaxValue, cancellationToken: cancellationToken);
             var fault = JournalChain.Fault(records) ?? Contradiction(records, effects);
-            // Of a run at work the effects are newer than the records: what was written between the two looks is no fault.
+            // In an active run the effect rows can be newer than the records read before them. Read the new records before reporting a fault.
             if (fault is null || looks == MostLooks || !await ReadOnAsync(records, runId, cancellationToken))
             {
                 return (records.Count, fault);
@@ -109,7 +109,7 @@ public sealed class EffectClient
 
     private const int MostLooks = 20;
 
-    /// <summary>Adds what has been written since; false: nothing.</summary>
+    /// <summary>Appends the records written since the last read; returns false if there are none.</summary>
     private async Task<bool> ReadOnAsync(List<JournalRecord> records, Guid runId, CancellationToken cancellationToken)
     {
         var before = records.Count;

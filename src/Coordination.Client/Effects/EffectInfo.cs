@@ -1,31 +1,31 @@
 namespace Coordination.Workers;
 
-/// <summary>An effect as it stands: what was wanted, how often it was called, what became of it.</summary>
+/// <summary>The current state of an effect: the tool, the number of calls and the outcome.</summary>
 public sealed record EffectInfo
 {
     public required string Key { get; init; }
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
 
-    /// <summary>Made to undo the step.</summary>
+    /// <summary>Whether the effect belongs to the step's compensation.</summary>
     public required bool Compensating { get; init; }
 
-    /// <summary>For example <c>refund@1</c>.</summary>
+    /// <summary>The tool and its version, for example <c>refund@1</c>.</summary>
     public required string Tool { get; init; }
 
     /// <summary>One of <see cref="EffectClass"/>, in lower case.</summary>
     public required string Class { get; init; }
 
-    /// <summary>Which one, for a person.</summary>
+    /// <summary>Identifies the effect for human readers.</summary>
     public required string Scope { get; init; }
 
     /// <summary>
-    /// <c>open</c> (a call is under way, or was cut off), <c>succeeded</c>, <c>failed</c> (not done), <c>retryable</c> (not done yet), <c>unknown</c> (perhaps done), <c>accepted</c>
-    /// (taken on by the target), <c>indoubt</c> (waits for a person), <c>notdone</c>, <c>givenup</c> (by a person, perhaps done).
+    /// <c>open</c> (a call is in flight or was interrupted), <c>succeeded</c>, <c>failed</c> (not done), <c>retryable</c> (not done yet), <c>unknown</c> (possibly done),
+    /// <c>accepted</c> (by the target), <c>indoubt</c> (awaits manual resolution), <c>notdone</c>, <c>givenup</c> (by a person, possibly done).
     /// </summary>
     public required string Status { get; init; }
 
-    /// <summary>The report's word for it: <c>done</c>, <c>not done</c> or <c>in doubt</c>; what was never called is not in the list.</summary>
+    /// <summary>The status as reports show it: <c>done</c>, <c>not done</c> or <c>in doubt</c>. Effects that were never called are not listed.</summary>
     public string Summary =>
         Status switch
         {
@@ -39,24 +39,24 @@ public sealed record EffectInfo
     public required DateTimeOffset CreatedAt { get; init; }
     public required DateTimeOffset ChangedAt { get; init; }
 
-    /// <summary>The question a person answers about it; see <see cref="RunClient.AnswerAsync"/>.</summary>
+    /// <summary>The id of the question that resolves the effect manually; see <see cref="RunClient.AnswerAsync"/>.</summary>
     public string QuestionId => EffectState.QuestionOf(Key, Calls);
 }
 
-/// <summary>One line of a run's journal, for people and tools.</summary>
-/// <param name="Seq">From 1, without gaps.</param>
+/// <summary>One record of a run's journal, for display and tools.</summary>
+/// <param name="Seq">The sequence number, from 1 and without gaps.</param>
 /// <param name="At">The database clock as the worker knew it.</param>
 /// <param name="Kind"><c>intent</c>, <c>outcome</c>, <c>decision</c> or <c>signal</c>.</param>
 /// <param name="StepId">The step.</param>
 /// <param name="Attempt">Its attempt.</param>
-/// <param name="Worker">Who wrote it.</param>
-/// <param name="Tool">What it is about.</param>
+/// <param name="Worker">The worker that wrote the record.</param>
+/// <param name="Tool">The tool that was called, or the kind of a decision.</param>
 /// <param name="Key">The effect's key.</param>
-/// <param name="Status">How it ended.</param>
+/// <param name="Status">The outcome of the call.</param>
 /// <param name="Code">Reason code.</param>
-/// <param name="Detail">For a person.</param>
-/// <param name="InputTokens">Tokens a model read.</param>
-/// <param name="OutputTokens">Tokens a model wrote.</param>
+/// <param name="Detail">A human-readable explanation.</param>
+/// <param name="InputTokens">The input tokens of a model call.</param>
+/// <param name="OutputTokens">The output tokens of a model call.</param>
 /// <param name="CostMicroUsd">Its cost in millionths of a US dollar.</param>
 public sealed record JournalLine(
     long Seq,

@@ -4,15 +4,15 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Effects of steps that were stopped and that nobody carries out any more: no worker will find out what became of them. A person is asked, and the answer is written
-/// down without a worker.
+/// Handles the unfinished effects of cancelled steps. No worker executes those steps any more, so none will determine the outcome. The effects are marked as in doubt,
+/// and the manual resolution is journaled without a worker.
 /// </summary>
 internal sealed class LeftEffects(IUnitOfWorkFactory units)
 {
-    /// <summary>Rolls back a record about an effect that a worker still has.</summary>
+    /// <summary>The guard that rolls back a journal record while a worker still holds the step.</summary>
     public const string StillHeld = "a worker still has the step";
 
-    /// <summary>Rolls back a change of an effect's row that another one has changed.</summary>
+    /// <summary>The guard that rolls back an update of an effect's row after a concurrent update.</summary>
     public const string Changed = "the effect was changed by another process";
 
     private const int Batch = 50;
@@ -33,10 +33,10 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         StillHeld
     );
 
-    /// <summary>Whether a person can say what became of an effect whose run is over.</summary>
+    /// <summary>Whether an effect of an ended run can be resolved manually.</summary>
     public static bool IsInDoubt(string status) => status == "indoubt" || WithoutEnd.Contains(status, StringComparer.Ordinal);
 
-    /// <summary>Puts in doubt what was begun by stopped attempts and has no end. Returns how many of those it has looked after.</summary>
+    /// <summary>Marks the unfinished effects of cancelled attempts as in doubt. Returns the number of attempts that it examined.</summary>
     public async Task<int> AskAboutAsync(CancellationToken cancellationToken)
     {
         var stopped = await units.QueryAsync(
@@ -61,7 +61,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
             }
             catch (Exception error) when (error is not OperationCanceledException && !Outage.Is(error))
             {
-                // Another process was faster, or a team has stored records that make no sense. The claim waits for its next turn and blocks no other.
+                // Another process was faster, or a team stored invalid records. Postpone this claim so that it blocks no other.
                 await units.ExecuteAsync(
                     new Statement(
                         $"UPDATE {claims} SET claimed_at = {sql.Now} WHERE id = @id AND cancel_requested",
@@ -103,8 +103,8 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         await work.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Writes down what a person says of an effect, with the commit. It fails where a worker still has the step.</summary>
-    /// <exception cref="GuardFailedException">The doubt that <paramref name="effect"/> shows is over by now.</exception>
+    /// <summary>Adds the manual resolution of an effect to a unit of work. The commit fails if a worker still holds the step.</summary>
+    /// <exception cref="GuardFailedException">The effect is no longer in doubt, or was called again after <paramref name="effect"/> was read.</exception>
     public async Task SettleAsync(IUnitOfWork work, EffectInfo effect, EffectAnswer said, string by, CancellationToken cancellationToken)
     {
         var records = await journal.OfStepAsync(effect.RunId, effect.StepId, effect.Compensating, cancellationToken);
@@ -113,7 +113,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
             throw new InvalidOperationException($"Effect {effect.Key} of run {effect.RunId} no longer has a journal.");
         }
 
-        // What is settled stays so: "did not happen" would free a business effect that was made.
+        // A resolution is final: a later "did not happen" would release the guard of a business effect that was executed.
         if (!IsInDoubt(Words.Of(state.Status)) || state.Calls != effect.Calls)
         {
             throw new GuardFailedException(Changed);
@@ -128,7 +128,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         );
     }
 
-    /// <summary>A new record about an effect, like the last one.</summary>
+    /// <summary>Creates a new record for an effect, using its last record as the template.</summary>
     private async Task<JournalRecord> LastAsync(
         Guid runId,
         string stepId,
@@ -180,7 +180,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         );
         if (record.Status == Words.Of(EffectStatus.NotDone))
         {
-            // Whoever else wants the same business effect may have it.
+            // Release the guard, so that another run can execute the same business effect.
             work.Execute(
                 new Statement(
                     $"DELETE FROM {sql.Table("effect_guard")} WHERE run_id = @run AND step_id = @step AND effect_key = @key",

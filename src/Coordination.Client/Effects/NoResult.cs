@@ -1,4 +1,4 @@
 namespace Coordination.Workers;
 
-/// <summary>What an effect returns that returns nothing.</summary>
+/// <summary>The result type of an effect without a result.</summary>
 internal readonly record struct NoResult;

@@ -1,23 +1,23 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// What may be done with an outside action whose end is not known: the one thing a tool has to say about itself. What is not declared counts as
+/// Determines how an external call with an unknown outcome is recovered. It is the only property that a tool must declare. A tool without a declared class counts as
 /// <see cref="Irreversible"/>.
 /// </summary>
 public enum EffectClass
 {
-    /// <summary>Can neither be repeated nor asked about. Called at most once; an uncertain one waits for a person.</summary>
+    /// <summary>Can be neither retried nor probed. It is called at most once, and an unknown outcome waits for manual resolution.</summary>
     Irreversible = 0,
 
-    /// <summary>Changes nothing: reads, calculations. Repeated freely.</summary>
+    /// <summary>Has no side effects, like a read or a calculation. It is retried freely.</summary>
     Pure,
 
-    /// <summary>Doing it twice is doing it once, whoever asks (set the address to X). Repeated freely.</summary>
+    /// <summary>Repeating the call changes nothing further, regardless of the caller (set the address to X). It is retried freely.</summary>
     Idempotent,
 
-    /// <summary>The target honours an idempotency key. Repeated with the same key.</summary>
+    /// <summary>The target honours an idempotency key. The call is retried with the same key.</summary>
     Keyed,
 
-    /// <summary>The target can be asked whether it happened. Asked before it is repeated.</summary>
+    /// <summary>The target can be queried whether the effect happened. It is probed before a retry.</summary>
     Probed,
 }

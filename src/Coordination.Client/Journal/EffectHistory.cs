@@ -4,39 +4,39 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>How far an effect is.</summary>
+/// <summary>The status of an effect.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum EffectStatus
 {
-    /// <summary>The call was about to be made; how it ended is not recorded.</summary>
+    /// <summary>The intent is recorded, but no outcome.</summary>
     Open,
 
-    /// <summary>It was done.</summary>
+    /// <summary>The effect happened.</summary>
     Succeeded,
 
-    /// <summary>It was not done and will not be.</summary>
+    /// <summary>The effect did not happen and will not be retried.</summary>
     Failed,
 
-    /// <summary>It was not done and may be tried again.</summary>
+    /// <summary>The effect did not happen and may be retried.</summary>
     Retryable,
 
-    /// <summary>The call ended without saying whether it was done.</summary>
+    /// <summary>The call ended with an unknown outcome.</summary>
     Unknown,
 
-    /// <summary>The target has taken it on; whether it was done is not known yet.</summary>
+    /// <summary>The target accepted the request; the outcome is not known yet.</summary>
     Accepted,
 
-    /// <summary>Waits for a person to say whether it was done.</summary>
+    /// <summary>The outcome is unknown, and the effect waits for manual resolution.</summary>
     InDoubt,
 
-    /// <summary>A person, a probe or the target itself (<c>Retry-After</c>) said that it was not done: it may be done.</summary>
+    /// <summary>A person, a probe or the target (<c>Retry-After</c>) confirmed that the effect did not happen, so it may be executed.</summary>
     NotDone,
 
-    /// <summary>A person gave it up without knowing whether it was done.</summary>
+    /// <summary>A person abandoned the effect without knowing its outcome.</summary>
     GivenUp,
 }
 
-/// <summary>What the journal tells of one effect.</summary>
+/// <summary>The state of one effect, derived from the journal.</summary>
 internal sealed record EffectState
 {
     public required string Key { get; init; }
@@ -54,42 +54,42 @@ internal sealed record EffectState
     /// <summary>Calls that may have reached the target.</summary>
     public int Calls { get; init; }
 
-    /// <summary>Calls that are known to have failed, or to have ended without an answer.</summary>
+    /// <summary>Calls that failed or ended with an unknown outcome.</summary>
     public int Failures { get; init; }
 
     /// <summary>Changes of the effect's row so far.</summary>
     public int Version { get; init; }
     public DateTimeOffset CalledAt { get; init; }
 
-    /// <summary>Since when the target may know the key.</summary>
+    /// <summary>The time of the first call, from which the target may know the key.</summary>
     public DateTimeOffset FirstCalledAt { get; init; }
 
     /// <summary>When the last call was known to have ended; null while it is open.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>An earlier call had no end: a later one that was surely refused does not prove that nothing was done.</summary>
+    /// <summary>Whether an earlier call has an unknown outcome. If so, a later rejection does not prove that the effect did not happen.</summary>
     public bool MayHaveHappened => DoubtfulAt is not null;
 
-    /// <summary>When the first call was made whose end is not known.</summary>
+    /// <summary>The time of the first call with an unknown outcome.</summary>
     public DateTimeOffset? DoubtfulAt { get; init; }
     public byte[]? Result { get; init; }
 
-    /// <summary>Where the result is, if it is not here.</summary>
+    /// <summary>The reference to the result, if it is stored externally.</summary>
     public BodyReference? Elsewhere { get; init; }
     public string? Code { get; init; }
     public string? Detail { get; init; }
     public DateTimeOffset? RetryAt { get; init; }
 
-    /// <summary>Who made the last call: to know one's own from a predecessor's.</summary>
+    /// <summary>The attempt and epoch of the last call. A worker uses them to tell its own call from a predecessor's.</summary>
     public (int Attempt, long Epoch) CalledBy { get; init; }
 
-    /// <summary>Names the doubt a person is asked about: this call and no other.</summary>
+    /// <summary>The id of the question for manual resolution. It identifies this one call.</summary>
     public string QuestionId => QuestionOf(Key, Calls);
 
     public static string QuestionOf(string key, int calls) => $"{InputRequired.EffectQuestion}{key}:{calls}";
 }
 
-/// <summary>Reads a step's journal back into what it tells. Pure.</summary>
+/// <summary>Derives the states of effects from a step's journal. Pure.</summary>
 internal static class EffectHistory
 {
     /// <summary>The detail of a call that our own shutdown or cancellation ended. It does not count as a failure of the target.</summary>
@@ -143,7 +143,7 @@ internal static class EffectHistory
         return state with
         {
             Status = status,
-            // What a person says did not happen starts afresh; a probe's word changes nothing about the calls a failing backend has had.
+            // A manual "did not happen" resets the failure count. A probe's result does not, because the backend may still be failing.
             Failures = record.Kind == JournalKind.Signal ? 0 : state.Failures + (failed ? 1 : 0),
             EndedAt = record.At,
             DoubtfulAt =

@@ -6,8 +6,8 @@ using System.Text;
 namespace Coordination.Workers;
 
 /// <summary>
-/// What is hashed as one: each part after its length in bytes, 4 of them with the highest first, so that no choice of parts can look like another. A part that is missing has the
-/// length -1.
+/// Hashes a sequence of parts. Each part is prefixed with its length in bytes (4 bytes, big-endian), so different sequences never have the same encoding. A null part has
+/// the length -1.
 /// </summary>
 internal sealed class HashedParts(int size = 512)
 {

@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The hashes that bind a run's journal together: <c>hash = sha256(hash before | seq as 8 bytes | digest)</c>, where the digest covers every stored field, each
-/// with its length. The first record's hash before is 32 zeros.
+/// The hash chain of a run's journal: <c>hash = sha256(previous hash | seq as 8 bytes | digest)</c>. The digest covers every stored field, each with its length. The
+/// previous hash of the first record is 32 zero bytes.
 /// </summary>
 internal static class JournalChain
 {
@@ -54,7 +54,7 @@ internal static class JournalChain
         return hash.GetHashAndReset();
     }
 
-    /// <summary>The first thing wrong with a run's journal, read in order of its numbers; null when it is whole.</summary>
+    /// <summary>Returns the first fault in a run's journal, given in sequence order, or null if the journal is intact.</summary>
     public static string? Fault(IEnumerable<JournalRecord> records)
     {
         var (before, expected) = (Start, 1L);

@@ -2,7 +2,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>The one statement that adds to a run's journal, as one kind of writer needs it. Its text is made once.</summary>
+/// <summary>The statement that appends to a run's journal, specialized for one kind of writer. Its SQL is built once.</summary>
 internal sealed class JournalInsert
 {
     private readonly string text;
@@ -14,7 +14,7 @@ internal sealed class JournalInsert
     {
         this.refusal = refusal;
         text = Text("", "");
-        // Whoever holds a record, and what it follows, is looked up for each row.
+        // The batch form looks up the claim holder and the preceding record for each row.
         many = PositionalSql.Rewrite(Text("{rows} CROSS JOIN ", "LATERAL "), name => $"r.\"{name}\"");
 
         string Text(string rows, string each) =>
@@ -30,8 +30,8 @@ internal sealed class JournalInsert
                 """;
     }
 
-    /// <param name="record">What is appended.</param>
-    /// <param name="more">What holder and condition name besides the record's own values.</param>
+    /// <param name="record">The record to append.</param>
+    /// <param name="more">The parameters that the holder and the condition need in addition to the record's values.</param>
     public Statement Of(JournalRecord record, params ReadOnlySpan<StatementParameter> more) =>
         new(
             text,

@@ -13,7 +13,7 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("effect_journal");
 
-    /// <summary>The records of one step, or of its undoing, oldest first.</summary>
+    /// <summary>Returns the records of one step, or of its compensation, oldest first.</summary>
     public Task<IReadOnlyList<JournalRecord>> OfStepAsync(
         Guid runId,
         string stepId,
@@ -31,7 +31,7 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
             cancellationToken
         );
 
-    /// <summary>The records of a run from <paramref name="after"/> on, oldest first.</summary>
+    /// <summary>Returns a run's records after the sequence number <paramref name="after"/>, oldest first.</summary>
     public Task<IReadOnlyList<JournalRecord>> OfRunAsync(Guid runId, long after, int limit, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(

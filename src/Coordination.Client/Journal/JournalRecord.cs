@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>What a line of the journal says.</summary>
+/// <summary>The kinds of journal records.</summary>
 internal static class JournalKind
 {
     /// <summary>A call is about to be made.</summary>
@@ -9,14 +9,14 @@ internal static class JournalKind
     /// <summary>How a call ended.</summary>
     public const string Outcome = "outcome";
 
-    /// <summary>A value the agent took from its context: time, id, random number; or something it was refused or accepted.</summary>
+    /// <summary>A value that the agent took from its context (time, id, random number), or a refusal or acceptance that it received.</summary>
     public const string Decision = "decision";
 
-    /// <summary>A person said what became of an effect in doubt.</summary>
+    /// <summary>The manual resolution of an effect in doubt.</summary>
     public const string Signal = "signal";
 }
 
-/// <summary>One line of a run's journal. Never changed, never removed before its time, each bound to the one before it by its hash.</summary>
+/// <summary>One record of a run's journal. It is immutable, is kept for the retention period, and is hash-chained to its predecessor.</summary>
 internal sealed record JournalRecord
 {
     public required Guid RunId { get; init; }
@@ -28,15 +28,15 @@ internal sealed record JournalRecord
     public required string Kind { get; init; }
     public required string StepId { get; init; }
 
-    /// <summary>Belongs to the undoing of the step.</summary>
+    /// <summary>Whether the record belongs to the step's compensation.</summary>
     public bool Compensating { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>Which holder of the claim wrote it.</summary>
+    /// <summary>The epoch of the claim under which it was written.</summary>
     public required long Epoch { get; init; }
     public required string Worker { get; init; }
 
-    /// <summary>The database clock as the worker knew it, in microseconds exactly.</summary>
+    /// <summary>The database clock as the worker knew it, in whole microseconds.</summary>
     public required DateTimeOffset At { get; init; }
 
     /// <summary>The definition of the agent that wrote it.</summary>
@@ -56,10 +56,10 @@ internal sealed record JournalRecord
     /// <summary>One of <see cref="EffectStatus"/>, in lower case.</summary>
     public string? Status { get; init; }
 
-    /// <summary>JSON; of a large result what names it.</summary>
+    /// <summary>The result as JSON, or the reference to a large result.</summary>
     public byte[]? Result { get; init; }
 
-    /// <summary>Where a large result is, once its name has been read. No column.</summary>
+    /// <summary>The parsed reference to a large result. It is not a column.</summary>
     public BodyReference? Elsewhere { get; init; }
 
     /// <summary>One of the contracts' reason codes.</summary>
@@ -76,6 +76,6 @@ internal sealed record JournalRecord
     public string? TraceId { get; init; }
     public byte[] Hash { get; init; } = [];
 
-    /// <summary>Of an intent, and not stored: what a stop may cover of this call beside its step's places.</summary>
+    /// <summary>For an intent: the stop scopes of this call in addition to those of its step. It is not stored.</summary>
     public string CallPlaces { get; init; } = "";
 }

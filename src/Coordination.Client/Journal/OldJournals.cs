@@ -3,15 +3,15 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Removes effects and journals of runs that have long been over, a bounded number at a time, and business guards whose time is over. The database itself refuses to
-/// lose records younger than 30 days.
+/// Deletes, in batches, the effects and journals of runs that are past their retention period, and expired business guards. The database itself refuses to delete records
+/// younger than 30 days.
 /// </summary>
 internal sealed class OldJournals(IUnitOfWorkFactory units)
 {
     private const int Runs = 100;
     private readonly SqlDialect sql = units.Dialect;
 
-    /// <summary>Removes some of those whose last record is older; returns the number of runs, and whether there may be more.</summary>
+    /// <summary>Deletes one batch of journals whose last record is past retention. Returns the number of runs and whether more may remain.</summary>
     public async Task<(int Runs, bool More)> RemoveAsync(TimeSpan keep, CancellationToken cancellationToken)
     {
         var (journal, effects, guards) = (sql.Table("effect_journal"), sql.Table("effect"), sql.Table("effect_guard"));

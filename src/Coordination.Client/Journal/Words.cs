@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>Enum members as they are stored.</summary>
+/// <summary>Converts enum members to their stored names.</summary>
 internal static class Words
 {
     public static string Of<T>(T value)

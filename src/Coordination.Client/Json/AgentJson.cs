@@ -17,7 +17,7 @@ internal static class AgentJson
         MaxDepth = 30,
         // Models, other languages and jsonb do not write a type discriminator first.
         AllowOutOfOrderMetadataProperties = true,
-        // As messages are written, so that the size is the same in both.
+        // Use the encoder of messages, so that a value has the same size in both.
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false) },
     };

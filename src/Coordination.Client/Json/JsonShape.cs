@@ -11,11 +11,11 @@ internal static class JsonShape
 {
     private const int Deepest = 20;
 
-    /// <summary>Values of an example at most: a schema that refers to itself many times would grow beyond all memory.</summary>
+    /// <summary>The maximum number of values in an example. A heavily recursive schema would otherwise exhaust memory.</summary>
     private const int MostOfExample = 100;
 
     /// <summary>Lists where a value does not fit the schema.</summary>
-    /// <param name="schema">The schema; what is no schema allows everything.</param>
+    /// <param name="schema">The schema. An invalid schema allows everything.</param>
     /// <param name="value">The value.</param>
     /// <param name="path">The name of the value in the problems.</param>
     /// <param name="allowUnknownMembers">
@@ -29,12 +29,12 @@ internal static class JsonShape
         }
         catch (InvalidOperationException)
         {
-            // An agent's schema may be anything, its texts no Unicode: what is no schema asks for nothing.
+            // An agent's schema can be anything, even contain invalid Unicode. An invalid schema allows everything.
             return [];
         }
     }
 
-    /// <summary>A value of this shape to begin with, as JSON; null: there is none.</summary>
+    /// <summary>Returns an example value for the schema as JSON, or null if none can be generated.</summary>
     public static string? Example(JsonElement schema)
     {
         try

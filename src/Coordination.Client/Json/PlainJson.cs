@@ -4,12 +4,12 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-/// <summary>JSON as messages have it: without blanks, and with no more escapes than needed.</summary>
+/// <summary>Writes JSON in the format of messages: no white space and minimal escaping.</summary>
 internal static class PlainJson
 {
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>What is written, in UTF-8.</summary>
+    /// <summary>Returns the written JSON as UTF-8.</summary>
     public static byte[] Text(Action<Utf8JsonWriter> write)
     {
         var buffer = new ArrayBufferWriter<byte>();

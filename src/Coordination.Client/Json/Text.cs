@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Coordination.Workers;
 
-/// <summary>Makes text from agents fit to travel and to be shown.</summary>
+/// <summary>Sanitizes text from agents for messages and display.</summary>
 internal static class Text
 {
     /// <summary>Control characters become blanks, broken surrogates are replaced, and what is longer than <paramref name="max"/> is cut.</summary>

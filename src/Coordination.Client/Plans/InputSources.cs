@@ -2,10 +2,10 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>A step that takes input from another waits for it, whether its plan says so or not.</summary>
+/// <summary>Makes a step depend on every step that it takes input from, even if the plan does not list that dependency.</summary>
 internal static class InputSources
 {
-    /// <summary>The plan with what its <c>inputFrom</c> implies; the same where it says everything itself.</summary>
+    /// <summary>Returns the plan with the dependencies that its <c>inputFrom</c> implies. Existing dependencies are not repeated.</summary>
     public static RunPlan AsDependencies(RunPlan plan)
     {
         if (!plan.Steps.Any(step => step.InputFrom is { Count: > 0 }))

@@ -6,7 +6,7 @@ namespace Coordination.Sagas.Runs;
 
 internal static class JsonSize
 {
-    // Below this a few times more does not matter, and measuring would cost more than it protects.
+    // Below this size, growth by escaping is harmless, so an exact measurement is not worth its cost.
     private const int Small = 24 * 1024;
 
     /// <summary>Bytes of UTF-8 text: as received when it is small, else as it will be sent (escapes can make it three times as long); 0 for an absent value.</summary>

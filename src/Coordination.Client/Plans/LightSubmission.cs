@@ -5,15 +5,15 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>A submission as it travels, with the inputs that are too large for its message beside it. One that fits is left as it is.</summary>
+/// <summary>A submission whose oversized inputs are extracted for storage outside its message. A submission that fits is unchanged.</summary>
 internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<string, byte[]> Bodies)
 {
     private static readonly RunLimits Limits = new();
 
-    /// <summary>What fits into any order, a compensation's too.</summary>
+    /// <summary>The input size that fits into any command, including a compensation command.</summary>
     private const int Widest = 32 * 1024;
 
-    /// <exception cref="ArgumentException">What is put aside would be refused inside the message.</exception>
+    /// <exception cref="ArgumentException">The submission would be invalid with the extracted parts inline.</exception>
     public static LightSubmission Of(SubmitRun whole)
     {
         var inputs = whole.Plan.Steps.SelectMany(step => new[] { step.Input, step.Compensation?.Input }).ToList();
@@ -54,7 +54,7 @@ internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<st
             input is { } value && (JsonSize.Of(value) > most || BodyReference.IsIn(value)) ? parts.TakeFrom(value, most) : input;
     }
 
-    /// <summary>How much of each input stays, so that all of them fit.</summary>
+    /// <summary>Returns how many bytes of each input may stay inline so that all inputs fit into the message.</summary>
     private static int MostOfEach(List<int> sizes)
     {
         var most = Widest;

@@ -7,26 +7,26 @@ using Coordination.Workers;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// Judges a plan before anything of it runs and names everything that is wrong with it. <c>PLAN_CYCLE</c>: steps wait for each other;
-/// <c>ADMISSION_DENIED</c>: no such agent type; <c>CONTRACT_INVALID</c>: all else.
+/// Validates a plan before it runs and reports all its problems. <c>PLAN_CYCLE</c>: steps depend on each other; <c>ADMISSION_DENIED</c>: unknown agent type;
+/// <c>CONTRACT_INVALID</c>: any other problem.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlanCheck
 {
-    /// <summary>What a host can be set to allow; whether it does is for it to say.</summary>
+    /// <summary>The highest limits that a host can be configured with. The host applies its actual limits itself.</summary>
     private static readonly RunLimits Widest = new()
     {
         MaxSteps = 1_000,
         MaxDependencies = 100_000,
         MaxStoredBytes = 16 * 1024 * 1024,
         MaxDeadline = TimeSpan.FromDays(365),
-        // What is too large for a message travels beside it.
+        // Inputs that are too large for a message are stored outside it.
         MaxInputBytes = BodyLimits.Most,
         MaxCompensationInputBytes = BodyLimits.Most,
         MaxPlanInputBytes = BodyLimits.Most,
     };
 
-    /// <summary>What is wrong with a plan wherever it is submitted. Which agent types there are is for the host to say.</summary>
+    /// <summary>Returns the problems for which every host would reject the plan. Only the host can check whether the agent types exist.</summary>
     internal static IReadOnlyList<Problem> BeforeSubmission(RunPlan plan) =>
         Check(plan, [.. (plan.Steps ?? []).SelectMany(AgentTypes).OfType<string>().Distinct(StringComparer.Ordinal)], Widest);
 
@@ -110,7 +110,7 @@ public static class PlanCheck
             found.Add("plan.deadlineMs", $"{deadline} must be from 1 to {limits.MaxDeadline.TotalMilliseconds:0}");
     }
 
-    /// <summary>More than the host's ceiling is no mistake: it counts up to there.</summary>
+    /// <summary>A value above the host's ceiling is valid: the host caps it.</summary>
     private static void CheckCalls(CallLimits? calls, ProblemList found)
     {
         if (calls?.Depth is < 1 or > RunLimits.MostDepth)

@@ -48,7 +48,7 @@ internal sealed class PlanGraph
         return found;
     }
 
-    /// <summary>At least one cycle of every knot in the graph, each as the ids on it in the order of waiting, the first repeated at the end.</summary>
+    /// <summary>Returns at least one cycle per cyclic component, as step ids in dependency order with the first id repeated at the end.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Cycles()
     {
         var cycles = new List<IReadOnlyList<string>>();

@@ -3,10 +3,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>
-/// What a run may ask for, and what it gets when its plan does not say. The sizes are chosen so that every message of a run stays below the 256 KB
-/// a message may have.
-/// </summary>
+/// <summary>The limits of a run, and the defaults for values that its plan omits. The sizes keep every message of a run below the message limit of 256 KB.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunLimits
 {
@@ -19,10 +16,10 @@ public sealed record RunLimits
     /// <summary>Bytes of JSON of one step's input, the members taken from earlier outputs included.</summary>
     public int MaxInputBytes { get; init; } = 176 * 1024;
 
-    /// <summary>Bytes of JSON of one compensation's input; the output of its step travels beside it.</summary>
+    /// <summary>Bytes of JSON of one compensation's input, not counting the step's output that is sent with it.</summary>
     public int MaxCompensationInputBytes { get; init; } = 32 * 1024;
 
-    /// <summary>Bytes of JSON of a compensation's input and its step's output together: what the order to undo has room for.</summary>
+    /// <summary>Bytes of JSON of a compensation's input and its step's output together: the capacity of the compensation command.</summary>
     public int MaxCompensationBytes { get; init; } = 252 * 1024;
 
     /// <summary>Bytes of JSON of one step's output.</summary>
@@ -45,10 +42,10 @@ public sealed record RunLimits
     /// <summary>Questions one step may ask before it counts as failed.</summary>
     public int MaxQuestions { get; init; } = 50;
 
-    /// <summary>Levels below the first run of a tree on which a step may call runs without asking a person.</summary>
+    /// <summary>The depth below the root run to which steps may start child runs without approval.</summary>
     internal int MaxDepth { get; init; } = 3;
 
-    /// <summary>Runs below the first one of a tree that steps may call without asking a person.</summary>
+    /// <summary>The number of runs below the root run that steps may start without approval.</summary>
     internal int MaxDescendants { get; init; } = 50;
 
     /// <summary>The highest <see cref="MaxDepth"/> that a plan or an agent type can ask for.</summary>
@@ -57,10 +54,10 @@ public sealed record RunLimits
     /// <summary>The highest <see cref="MaxDescendants"/> that a plan or an agent type can ask for.</summary>
     internal int DescendantsCeiling { get; init; } = MostDescendants;
 
-    /// <summary>Levels below the first run of a tree that anybody can allow in advance.</summary>
+    /// <summary>The greatest depth below the root run that can be allowed in advance.</summary>
     internal const int MostDepth = 15;
 
-    /// <summary>Runs below the first one of a tree in any case.</summary>
+    /// <summary>The hard limit on runs below a root run.</summary>
     internal const int MostDescendants = 1_000;
 
     public TimeSpan MaxDeadline { get; init; } = TimeSpan.FromDays(30);
@@ -74,27 +71,27 @@ public sealed record RunLimits
             MaxDelayMs = 20_000,
         };
 
-    /// <summary>How long what agents call may be away: the last attempt of a step without a retry policy comes no earlier.</summary>
+    /// <summary>The tolerated outage of a service that agents call: the minimum delay before the last attempt of a step without a retry policy.</summary>
     public TimeSpan OutageAllowance { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// How long an attempt may wait for a worker on top of its own time, where nobody claims orders: the run gives up on it after both together. A worker
-    /// that claims keeps the time of what it has taken, and what nobody has taken waits.
+    /// The queue time that is added to an attempt's timeout for external workers, which do not claim commands. The run abandons the attempt after both. A worker that
+    /// claims a command enforces the timeout itself, and an unclaimed command waits.
     /// </summary>
     public TimeSpan QueueAllowance { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a run looks where an attempt stands that it has no answer of: so long at most may an order or an answer be lost.</summary>
+    /// <summary>How often a run polls the state of an attempt without a result. A lost command or result is detected within this interval.</summary>
     internal TimeSpan LookAgain { get; init; } = TimeSpan.FromMinutes(4);
 
-    /// <summary>How long undoing is tried after the run's end.</summary>
+    /// <summary>How long compensation is retried after the run has ended.</summary>
     public TimeSpan UndoFor { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>How long running steps may take to stop when the run is cancelled or fails.</summary>
     public TimeSpan StopGrace { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same once the run's deadline has passed.</summary>
+    /// <summary>How long running steps may take to stop after the run's deadline.</summary>
     public TimeSpan ExpiredStopGrace { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long after its deadline a run may still undo its work; then it ends with what is not undone listed.</summary>
+    /// <summary>How long a run may still compensate after its deadline. Then it ends and lists the uncompensated steps.</summary>
     public TimeSpan ExpiredWindow { get; init; } = TimeSpan.FromSeconds(8);
 }

@@ -4,13 +4,12 @@ using Coordination.Contracts.V1;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// A step that is asked of several agents becomes one step for each of them, which run side by side like any others, and the step itself, which waits for them
-/// and compares what they say.
+/// Expands a step with several agents into one ordinary step per agent, which run in parallel, and the original step, which waits for them and compares their outputs.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SeveralAgents
 {
-    /// <summary>Whether the step is one that compares.</summary>
+    /// <summary>Whether the step has several agents, whose outputs it compares.</summary>
     public static bool AreAsked(PlanStep step) => step.Agents is not null || step.Electorate is not null;
 
     /// <summary>The plan with a step for each agent. Ids of these end in <c>--</c> and a number from 1.</summary>
@@ -35,7 +34,7 @@ public static class SeveralAgents
                             AgentType = agent,
                             Compensation = null,
                             Pivot = null,
-                            // One that fails only says nothing: the others decide.
+                            // A failed agent only contributes no output; the others decide.
                             Optional = true,
                             Agents = null,
                             Electorate = null,
@@ -72,13 +71,13 @@ public static class SeveralAgents
             };
     }
 
-    /// <summary>The agent type of each of the steps.</summary>
+    /// <summary>Returns the agent type of each generated step.</summary>
     public static IReadOnlyList<string> AgentTypes(PlanStep step) =>
         step.Electorate is { } named ? named : [.. Enumerable.Repeat(step.AgentType, step.Agents ?? 1)];
 
-    /// <summary>The id of one of the steps, from 1.</summary>
+    /// <summary>Returns the id of a generated step. The numbers start at 1.</summary>
     public static string IdOf(PlanStep step, int number) => $"{step.Id}--{number}";
 
-    /// <summary>Answers it takes to go on: more than half of those asked.</summary>
+    /// <summary>Returns the number of outputs needed to continue: more than half of the agents.</summary>
     public static int Needed(PlanStep step) => (AgentTypes(step).Count / 2) + 1;
 }

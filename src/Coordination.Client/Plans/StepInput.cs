@@ -6,7 +6,7 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Builds what a step's agent is given from what the plan says and what earlier steps returned.</summary>
+/// <summary>Builds a step's input from the plan and the outputs of earlier steps.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StepInput
 {

@@ -3,20 +3,20 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
-/// <summary>The step whose agent this code is part of: runs that it submits belong to the step's run.</summary>
+/// <summary>The ambient step of the calling agent code. Runs that this code submits become children of the step's run.</summary>
 internal static class CurrentStep
 {
     private static readonly AsyncLocal<StepCaller?> Current = new();
 
-    /// <summary>Null outside of agents. What is set goes down to what is called, and never up.</summary>
+    /// <summary>Null outside agents. The value flows to callees, never back to callers.</summary>
     public static StepCaller? Value
     {
         get => Current.Value;
         set => Current.Value = value;
     }
 
-    /// <summary>Whose work is asked for: the tenant's that is named, else of the step that asks.</summary>
-    /// <exception cref="ArgumentException">It is no name of a tenant, and the message would be parked where the caller does not look.</exception>
+    /// <summary>Returns the named tenant, or else the current step's tenant, or else the default tenant.</summary>
+    /// <exception cref="ArgumentException">The name is invalid. The message would become a dead letter, and the caller would not notice.</exception>
     public static string TenantOf(string? named)
     {
         var tenant = named ?? Value?.Cause.Tenant ?? Envelope.DefaultTenant;
@@ -29,11 +29,11 @@ internal static class CurrentStep
     }
 }
 
-/// <summary>A step that is being carried out.</summary>
+/// <summary>A step that is being executed.</summary>
 /// <param name="RunId">Its run.</param>
 /// <param name="StepId">Its id.</param>
-/// <param name="AgentType">Who carries it out.</param>
-/// <param name="Cause">The envelope of its order.</param>
+/// <param name="AgentType">The agent type that executes it.</param>
+/// <param name="Cause">The envelope of its command.</param>
 internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, Envelope Cause)
 {
     public RunParent Asks(string? call) =>

@@ -2,15 +2,13 @@ using System.Data.Common;
 
 namespace Coordination.Workers;
 
-/// <summary>
-/// Faults of a database that pass only when somebody mends them. One place tells of them, once and in words; whoever else meets them tries again in silence.
-/// </summary>
+/// <summary>Recognizes database errors that persist until an operator fixes them. One component reports them once; the others retry silently.</summary>
 internal static class DatabaseSetup
 {
-    /// <summary>The state of a statement that the user has no right to.</summary>
+    /// <summary>The SQLSTATE for insufficient privileges.</summary>
     public const string NotAllowed = "42501";
 
-    /// <summary>What is wrong and what to do about it; null where the fault is another one.</summary>
+    /// <summary>Describes the setup error and its remedy; returns null for any other error.</summary>
     public static string? FaultOf(Exception exception) =>
         (exception as DbException ?? exception.InnerException as DbException)?.SqlState switch
         {

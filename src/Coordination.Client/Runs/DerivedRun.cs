@@ -3,16 +3,16 @@ using System.Text;
 
 namespace Coordination.Workers;
 
-/// <summary>The id of a run that another one leads to: the same whoever asks for it, and how often.</summary>
+/// <summary>Derives a run id from another run's id. The result is the same for every caller, every time.</summary>
 internal static class DerivedRun
 {
-    /// <param name="runId">The run it comes from.</param>
-    /// <param name="name">What tells it from others that come from that run; never the same for two of them.</param>
+    /// <param name="runId">The original run.</param>
+    /// <param name="name">A name that is unique among the runs derived from the original run.</param>
     public static Guid IdOf(Guid runId, string name)
     {
         Span<byte> id = stackalloc byte[16];
         SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16).CopyTo(id);
-        // Beside the other run in every index: ids of version 7 begin with their time.
+        // Copy the timestamp prefix of the version 7 id, so that both runs are close together in every index.
         Span<byte> origin = stackalloc byte[16];
         runId.TryWriteBytes(origin, bigEndian: true, out _);
         origin[..6].CopyTo(id);

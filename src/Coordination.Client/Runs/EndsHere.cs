@@ -1,12 +1,12 @@
 namespace Coordination.Workers;
 
-/// <summary>Where the run service of this process says, after the commit, what others here may be waiting for. It reaches nobody else: they look for themselves.</summary>
+/// <summary>In-process notifications that the run service raises after a commit. Other processes do not receive them and poll instead.</summary>
 internal sealed class EndsHere
 {
-    /// <summary>A run is over.</summary>
+    /// <summary>Raised when a run has ended.</summary>
     public event Action<Guid>? Ended;
 
-    /// <summary>A step may go on that had given its place back.</summary>
+    /// <summary>Raised when a suspended step can resume.</summary>
     public event Action? Woken;
 
     public void Tell(Guid runId) => Ended?.Invoke(runId);

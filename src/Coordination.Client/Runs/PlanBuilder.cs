@@ -10,7 +10,7 @@ public static class Plan
     public static PlanBuilder Named(string name) => new(name);
 }
 
-/// <summary>Builds a <see cref="RunPlan"/> step by step. Whether the plan is good is checked when it is submitted.</summary>
+/// <summary>Builds a <see cref="RunPlan"/> step by step. The plan is validated when it is submitted.</summary>
 public sealed class PlanBuilder
 {
     private readonly string name;
@@ -20,7 +20,7 @@ public sealed class PlanBuilder
 
     internal PlanBuilder(string name) => this.name = name;
 
-    /// <summary>Time the whole run may take from its acceptance.</summary>
+    /// <summary>Sets the time that the whole run may take, counted from its acceptance.</summary>
     public PlanBuilder Within(TimeSpan time)
     {
         deadline = time;
@@ -28,11 +28,11 @@ public sealed class PlanBuilder
     }
 
     /// <summary>
-    /// How far steps may call runs before a person is asked, where the host allows less. Says nothing in the plan of a run that a step submits: there the tree's first plan
-    /// counts.
+    /// Raises the host's limits on the child runs that steps may start without approval. It is ignored in the plan of a run that a step submits, where the root run's
+    /// plan applies.
     /// </summary>
-    /// <param name="depth">Levels below this run, 1 to 15; null: as the host has it.</param>
-    /// <param name="runs">Runs below this run, 1 to 1,000; null: as the host has it.</param>
+    /// <param name="depth">Levels below this run, 1 to 15. Null means the host's limit.</param>
+    /// <param name="runs">Runs below this run, 1 to 1,000. Null means the host's limit.</param>
     public PlanBuilder Calls(int? depth = null, int? runs = null)
     {
         calls = new CallLimits { Depth = depth, Runs = runs };
@@ -41,23 +41,23 @@ public sealed class PlanBuilder
 
     /// <summary>Adds a step.</summary>
     /// <param name="id">Unique in the plan: 1 to 64 of <c>a-z 0-9 - _</c>.</param>
-    /// <param name="agent">The agent type that carries it out.</param>
+    /// <param name="agent">The agent type that executes the step.</param>
     /// <param name="input">The agent's input or a part of it; serialized by the agents' JSON rules (camelCase).</param>
-    /// <param name="after">Steps that must be done before.</param>
+    /// <param name="after">Steps that must complete first.</param>
     /// <param name="inputFrom">
     /// Input members taken from earlier outputs: member to <c>step</c> or <c>step#/json/pointer</c>. The steps named become dependencies.
     /// </param>
     /// <param name="timeout">Time one attempt may take.</param>
-    /// <param name="retry">When to try again.</param>
-    /// <param name="compensateWith">Agent type that undoes this step when a later one fails; often the same.</param>
+    /// <param name="retry">The retry policy.</param>
+    /// <param name="compensateWith">The agent type that compensates this step if a later one fails; often the same type.</param>
     /// <param name="compensationInput">Input of the compensation.</param>
-    /// <param name="pivot">After this step nothing is undone any more.</param>
+    /// <param name="pivot">Whether this is the pivot: once it completes, nothing is compensated.</param>
     /// <param name="optional">Its failure leaves the run partial instead of failed.</param>
     /// <param name="contract">Contract of input and output, for example <c>refund.v1</c>.</param>
-    /// <param name="agents">Asks so many agents of the type, 2 to 9; with <paramref name="agreement"/>.</param>
-    /// <param name="electorate">Asks each of these agent types, <paramref name="agent"/> among them; with <paramref name="agreement"/>.</param>
-    /// <param name="agreement">When their answers are the same, and the ballot policy that decides when they are not.</param>
-    /// <param name="decision">A ballot that has to allow the step, with exactly its input.</param>
+    /// <param name="agents">Sends the step to this many agents of the type, 2 to 9. Requires <paramref name="agreement"/>.</param>
+    /// <param name="electorate">Sends the step to each of these agent types, which must include <paramref name="agent"/>. Requires <paramref name="agreement"/>.</param>
+    /// <param name="agreement">How the agents' outputs are compared, and the ballot policy that decides if they differ.</param>
+    /// <param name="decision">A ballot that must approve the step with exactly its input.</param>
     public PlanBuilder Step(
         string id,
         string agent,
@@ -106,13 +106,11 @@ public sealed class PlanBuilder
         return this;
     }
 
-    /// <summary>
-    /// How the step added last is undone when a later one fails, where <c>compensateWith</c> does not say enough.
-    /// </summary>
-    /// <param name="agent">Agent type that undoes it; often the same.</param>
-    /// <param name="input">Its input; without it the step's own. The step's output is handed over beside it.</param>
+    /// <summary>Sets the compensation of the last added step, which runs if a later step fails. It offers more settings than <c>compensateWith</c>.</summary>
+    /// <param name="agent">The agent type that compensates the step; often the same type.</param>
+    /// <param name="input">The compensation's input; by default the step's input. The agent also receives the step's output.</param>
     /// <param name="timeout">Time one attempt may take.</param>
-    /// <param name="retry">When to try again; without it, for a day.</param>
+    /// <param name="retry">The retry policy; by default the host's. Transient failures are retried beyond it, by default for a day after the run ends.</param>
     /// <exception cref="InvalidOperationException">The plan has no step yet.</exception>
     public PlanBuilder UndoneBy(string agent, object? input = null, TimeSpan? timeout = null, RetryPolicy? retry = null)
     {
@@ -134,7 +132,7 @@ public sealed class PlanBuilder
         return this;
     }
 
-    /// <summary>The plan so far.</summary>
+    /// <summary>Creates the plan from the steps added so far.</summary>
     public RunPlan Build() =>
         new()
         {

@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace Coordination.Workers;
 
-/// <summary>Submits runs, watches and steers them. Works on the database alone: it accepts work while the broker is down.</summary>
+/// <summary>Submits, monitors and controls runs. It needs only the database, so it accepts work while the broker is down.</summary>
 public sealed class RunClient
 {
     private readonly IUnitOfWorkFactory units;
@@ -16,7 +16,7 @@ public sealed class RunClient
     private readonly RunOrders orders;
     private readonly RunsAgain again;
 
-    /// <summary>Made by the container: <c>services.AddRunClient()</c>.</summary>
+    /// <summary>Creates the client. Register it with <c>services.AddRunClient()</c> and resolve it from the container.</summary>
     public RunClient(IUnitOfWorkFactory units, EnvelopeFactory envelopes, TimeProvider time)
         : this(units, envelopes, time, new EndsHere()) { }
 
@@ -32,8 +32,8 @@ public sealed class RunClient
     }
 
     /// <summary>
-    /// Stores the submission. It leaves for the run service after the commit; where this process has no bus, the host finds it in the outbox.
-    /// Whether the plan is accepted shows in <see cref="WaitAsync"/> or <see cref="GetAsync"/>.
+    /// Stores the submission, which is sent to the run service after the commit. If this process has no bus, the host takes it from the outbox. Use
+    /// <see cref="WaitAsync"/> or <see cref="GetAsync"/> to learn whether the plan was accepted.
     /// </summary>
     /// <remarks>The submission commits by itself, also inside a <c>TransactionScope</c>. <c>SubmitInTransactionAsync</c> makes it part of your transaction.</remarks>
     /// <returns>The run's id.</returns>
@@ -49,8 +49,8 @@ public sealed class RunClient
 
 #pragma warning disable RS0026 // The first parameters are required and of unrelated types, so no call is ambiguous.
     /// <summary>
-    /// Stores the submission in the application's transaction on the store's database: the run begins after the application commits, and never if it rolls back. This method
-    /// does neither, and when it throws the transaction is as it was.
+    /// Stores the submission in the application's transaction on the store's database. The run starts after the application commits, and never if it rolls back. This
+    /// method neither commits nor rolls back, and if it throws, the transaction is unchanged.
     /// </summary>
     /// <param name="transaction">An open transaction of Npgsql or Microsoft.Data.Sqlite.</param>
     /// <param name="plan">What to run.</param>
@@ -120,7 +120,7 @@ public sealed class RunClient
     }
 #pragma warning restore RS0026
 
-    /// <summary>Asks to stop a run; with <paramref name="force"/> without waiting for running agents.</summary>
+    /// <summary>Requests cancellation of a run. With <paramref name="force"/>, the run does not wait for running agents.</summary>
     public async Task CancelAsync(
         Guid runId,
         string requestedBy,
@@ -131,14 +131,14 @@ public sealed class RunClient
     {
         var tenant = await queries.TenantAsync(runId, cancellationToken);
         await using var work = units.Create();
-        // A submission that is still on its way must not be overtaken.
+        // The cancellation must not overtake a submission that is still in transit.
         orders.Cancel(work, runId, tenant ?? Envelope.DefaultTenant, requestedBy, note, force, urgent: tenant is not null);
         await work.CommitAsync(cancellationToken);
         Failpoint.Hit(Failpoints.Accepted);
     }
 
     /// <summary>
-    /// Has undone what a run left that ended early, where doubt about its pivot or a failure of the undoing had stopped that. The run stays as it ended.
+    /// Requests compensation of a run that ended early, if a pivot in doubt or a failed compensation left steps uncompensated. The run keeps its final status.
     /// </summary>
     public async Task UndoAsync(Guid runId, string requestedBy, string? note = null, CancellationToken cancellationToken = default)
     {
@@ -148,14 +148,14 @@ public sealed class RunClient
         await work.CommitAsync(cancellationToken);
     }
 
-    /// <summary>The questions that steps wait with, up to a thousand, the oldest run first. A team's user may not read them.</summary>
-    /// <param name="runId">Only of this run; null: of all.</param>
+    /// <summary>Returns up to 1,000 open questions, the oldest run first. A team's login may read them only if the team acts for people.</summary>
+    /// <param name="runId">Filters by run. Null means all runs.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<IReadOnlyList<OpenQuestion>> GetQuestionsAsync(Guid? runId = null, CancellationToken cancellationToken = default) =>
         queries.QuestionsAsync(runId, cancellationToken);
 
-    /// <summary>Answers a question a step waits for; of an effect in doubt also after its run's end.</summary>
-    /// <remarks>One answer counts, and others do nothing: the one that the run reads first, or after its end the one that is committed first.</remarks>
+    /// <summary>Answers a step's open question. A question about an effect in doubt can also be answered after the run has ended.</summary>
+    /// <remarks>Only the first answer counts: the first that the run reads or, after the run has ended, the first that is committed.</remarks>
     /// <param name="runId">The run.</param>
     /// <param name="stepId">The step that asked.</param>
     /// <param name="questionId">Its question.</param>
@@ -163,8 +163,8 @@ public sealed class RunClient
     /// <param name="answeredBy">Who answers, for the record.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <exception cref="ArgumentException">
-    /// A part is missing; the answer is not of the type that the question asks for; or the run is over, the step has an effect in doubt, and the key is unknown.
-    /// A team's login cannot read the question: there the host refuses an answer of the wrong type, and says so in the run's history.
+    /// An argument is missing; the answer does not match the question's type; or the run has ended, the step has an effect in doubt, and the key is unknown. If the login
+    /// cannot read the question, the host rejects an answer of the wrong type and records that in the run's history.
     /// </exception>
     public async Task AnswerAsync(
         Guid runId,
@@ -204,32 +204,32 @@ public sealed class RunClient
         Failpoint.Hit(Failpoints.Accepted);
     }
 
-    // A message of another tenant than the run's is refused where the caller does not look.
+    // A message with another tenant than the run's would be rejected, and the caller would not notice.
     private async Task<string> TenantAsync(Guid runId, CancellationToken cancellationToken) =>
         await queries.TenantAsync(runId, cancellationToken) ?? Envelope.DefaultTenant;
 
-    /// <summary>The run as it stands; null when nothing is known of it (yet).</summary>
+    /// <summary>Returns the run's current state, or null if the run is not known yet.</summary>
     public Task<RunInfo?> GetAsync(Guid runId, CancellationToken cancellationToken = default) =>
         results.FindAsync(runId, cancellationToken);
 
     /// <summary>
-    /// The agent types that have announced themselves, whether or not one is there right now. A plan that names another one is refused; a program
-    /// that starts together with its agents waits for them here before it submits.
+    /// Returns the agent types that have registered, whether or not a worker is running now. A plan that names another type is rejected, so a program that starts
+    /// together with its agents should poll this method before it submits.
     /// </summary>
     public Task<IReadOnlyList<string>> GetAgentTypesAsync(CancellationToken cancellationToken = default) =>
         queries.AgentTypesAsync(cancellationToken);
 
-    /// <summary>Waits until the run is terminal, and hears of it within a few hundredths of a second.</summary>
-    /// <exception cref="TimeoutException">It was not, in time, or will not be, because its submission is a dead letter; the message says how it stands.</exception>
+    /// <summary>Waits until the run is terminal. The end is detected within a few hundredths of a second.</summary>
+    /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter. The message gives its state.</exception>
     public Task<RunInfo> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         results.WaitAsync(runId, timeout, cancellationToken);
 
-    /// <summary>The submission of this run, where it is a dead letter; null where it is none.</summary>
+    /// <summary>Returns the run's submission if it is a dead letter, otherwise null.</summary>
     internal async Task<ParkedSubmission?> ParkedAsync(Guid runId, CancellationToken cancellationToken) =>
         await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] ? letter : null;
 
-    /// <summary>Submits a run that a step calls, if it was not submitted before.</summary>
-    /// <returns>How it ended, or why it was refused; null while neither is known.</returns>
+    /// <summary>Submits a step's child run, unless it was submitted before.</summary>
+    /// <returns>The ended or rejected run; null while its outcome is unknown.</returns>
     /// <exception cref="ArgumentException">The plan cannot run.</exception>
     /// <exception cref="InvalidOperationException">The run was submitted with another plan.</exception>
     internal Task<RunInfo?> CallAsync(
@@ -241,32 +241,32 @@ public sealed class RunClient
         CancellationToken cancellationToken
     ) => submissions.CallAsync(runId, plan, step, call, mayBeThere, cancellationToken);
 
-    /// <summary>The run, once it is over; null when it is not after so long, or will not be before people have seen to it.</summary>
+    /// <summary>Waits for the run to end. Returns null on timeout, or if its submission is a dead letter that needs an operator.</summary>
     internal Task<RunInfo?> EndAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken) =>
         results.EndAsync(runId, atMost, cancellationToken);
 
-    /// <summary>Asks to stop a run, with the commit of a unit of work.</summary>
+    /// <summary>Adds a cancellation request to a unit of work.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
     internal void Cancel(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note, bool force) =>
         orders.Cancel(work, runId, tenant, requestedBy, note, force, urgent: true);
 
-    /// <summary>Answers a question, with the commit of a unit of work.</summary>
+    /// <summary>Adds the answer to a question to a unit of work.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
     internal void Answer(IUnitOfWork work, Guid runId, string tenant, string stepId, string questionId, object answer, string answeredBy) =>
         orders.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
 
-    /// <summary>Asks to undo what a run has left, with the commit of a unit of work.</summary>
+    /// <summary>Adds a request to compensate a run's remaining steps to a unit of work.</summary>
     internal void Undo(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note) =>
         orders.Undo(work, runId, tenant, requestedBy, note);
 
-    /// <summary>Submits a run's plan once more, with the commit of a unit of work.</summary>
-    /// <returns>The new run's id: of one run always the same.</returns>
-    /// <exception cref="ArgumentException">The plan is not whole any more, or cannot run.</exception>
+    /// <summary>Adds a resubmission of a run's plan to a unit of work.</summary>
+    /// <returns>The new run's id, which is derived from the original id.</returns>
+    /// <exception cref="ArgumentException">The plan's stored inputs are missing, or the plan cannot run.</exception>
     internal Task<Guid> SubmitAgainAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken) =>
         again.SubmitAsync(work, runId, cancellationToken);
 
-    /// <summary>Writes down what a person says of an effect whose run is over, and tells the run, with the commit of a unit of work.</summary>
-    /// <exception cref="ArgumentException">It is no verdict.</exception>
+    /// <summary>Adds the manual resolution of an ended run's effect, and the message that informs the run, to a unit of work.</summary>
+    /// <exception cref="ArgumentException">The answer has no valid verdict.</exception>
     internal Task SettleAsync(
         IUnitOfWork work,
         string tenant,

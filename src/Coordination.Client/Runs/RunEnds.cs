@@ -3,8 +3,8 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Tells whoever waits for a run that it is over, or that it will never begin: one question to the database for all who wait in this process, many times a second, and none while nobody waits. Needs
-/// neither a bus nor a connection of its own, so it works through a pooler, too. About a run that ends in this process it asks at once.
+/// Notifies waiting callers when a run has ended or can never start. One query, repeated many times a second, serves all waiters of this process; none runs without
+/// waiters. It needs no bus or dedicated connection, so it works through a pooler. A run that ends in this process is queried immediately.
 /// </summary>
 internal sealed class RunEnds
 {
@@ -43,8 +43,8 @@ internal sealed class RunEnds
         }
     }
 
-    /// <summary>The run, once it is over; null when it is not after <paramref name="atMost"/>, or when the database refuses the question.</summary>
-    /// <exception cref="TimeoutException">It will never begin.</exception>
+    /// <summary>Waits for the run to end. Returns null after <paramref name="atMost"/>, or if the database rejects the query.</summary>
+    /// <exception cref="TimeoutException">The run cannot start, because its submission is a dead letter.</exception>
     public async Task<RunInfo?> WaitAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken)
     {
         Task<RunInfo?> end;
@@ -91,7 +91,7 @@ internal sealed class RunEnds
                     return;
                 }
 
-                // Between two questions about all it asks about those that it was told of.
+                // Between two polls of all runs, query only the runs that are known to have ended in this process.
                 var aboutAll = told.Count == 0 || asked == 0 || time.GetElapsedTime(asked) >= pause;
                 runs = aboutAll ? [.. waiting.Keys] : [.. told.Where(waiting.ContainsKey)];
                 asked = aboutAll ? time.GetTimestamp() : asked;
@@ -117,7 +117,7 @@ internal sealed class RunEnds
                     }
                 }
 
-                // It asks half of the time at most, however slow the answers are.
+                // Pause as long as the query took, within limits, so that a slow database is polled less often.
                 var took = time.GetElapsedTime(begun);
                 pause =
                     took < Pace ? Pace
@@ -128,7 +128,7 @@ internal sealed class RunEnds
             {
                 pause = WhileAway;
                 await Task.Delay(pause, time);
-                // Waiting mends no wrong password and no missing table: whoever waits looks for itself, and says what is wrong.
+                // Waiting does not fix a wrong password or a missing table. Release the waiters, so that each queries for itself and reports the error.
                 foreach (var run in Outage.Is(error) ? [] : runs)
                 {
                     Take(run)?.TrySetResult(null);
@@ -151,7 +151,7 @@ internal sealed class RunEnds
         }
     }
 
-    /// <summary>Others may wait for the same run: they have given up or look again in their turn.</summary>
+    /// <summary>Removes the shared wait. Other callers that wait for the same run receive null, and give up or wait again.</summary>
     private void Forget(Guid runId, Task<RunInfo?> end)
     {
         lock (gate)

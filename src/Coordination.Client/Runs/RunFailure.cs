@@ -2,12 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Coordination.Workers;
 
-/// <summary>A run that a step has called did not complete. Let it pass, and the step fails for the same reason; or catch it and go another way.</summary>
+/// <summary>A child run did not complete. If the agent does not catch this exception, its step fails for the same reason.</summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent, like PermanentFailure.")]
 public sealed class RunFailure : Exception
 {
-    /// <param name="call">The name the step gave the run.</param>
-    /// <param name="run">How it ended.</param>
+    /// <param name="call">The name that the step gave the child run.</param>
+    /// <param name="run">The child run's final state.</param>
     public RunFailure(string call, RunInfo run)
         : base(Describe(call, run))
     {
@@ -15,10 +15,10 @@ public sealed class RunFailure : Exception
         Run = run;
     }
 
-    /// <summary>The name the step gave the run.</summary>
+    /// <summary>The name that the step gave the child run.</summary>
     public string Call { get; }
 
-    /// <summary>How it ended; of a <c>partial</c> one the outputs are there, too.</summary>
+    /// <summary>The child run's final state. For a <c>partial</c> run it includes the outputs.</summary>
     public RunInfo Run { get; }
 
     private static string Describe(string call, RunInfo run)

@@ -13,7 +13,7 @@ public sealed record RunInfo
     /// </summary>
     public required string Status { get; init; }
 
-    /// <summary>When it ends at the latest, but for the undoing; null until it is accepted.</summary>
+    /// <summary>The run's deadline; only compensation continues after it. Null until the run is accepted.</summary>
     public DateTimeOffset? DeadlineAt { get; init; }
 
     /// <summary>Reason code of a status that is not plain success.</summary>
@@ -25,26 +25,24 @@ public sealed record RunInfo
     /// <summary>The step whose failure ended the run; null when none did.</summary>
     public string? FailedStep { get; init; }
 
-    /// <summary>What went wrong there, in words; null when no step failed or it said nothing.</summary>
+    /// <summary>The error message of the failed step; null if no step failed or it gave no message.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>Steps that were undone with all runs that they had called, in the order of their undoing.</summary>
+    /// <summary>The steps that were compensated together with all their child runs, in the order of compensation.</summary>
     public IReadOnlyList<string> Compensated { get; init; } = [];
 
-    /// <summary>
-    /// Steps that should have been undone and are not, once the run is over. What can be undone later is tried on for a day; after that a person has to see to it.
-    /// </summary>
+    /// <summary>The steps that still need compensation after the run has ended. Transient failures are retried for a day by default; then an operator must act.</summary>
     public IReadOnlyList<string> NotCompensated { get; init; } = [];
 
-    /// <summary>Outputs of the steps nothing depends on, by step id; empty until the run is terminal. Of more than 64 MB the largest are left out.</summary>
+    /// <summary>Outputs of the steps that no other depends on, by step id; empty until the run is terminal. Above 64 MB in total, the largest are omitted.</summary>
     public IReadOnlyDictionary<string, JsonElement> Outputs { get; init; } = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
 
-    /// <summary>The run that the submission has joined: what is stored beside it is found there.</summary>
+    /// <summary>The run that the submission joined. Externally stored values belong to that run.</summary>
     internal Guid? JoinedRunId { get; init; }
 
-    /// <summary>Large outputs are not read yet.</summary>
+    /// <summary>Whether an output still contains unresolved references.</summary>
     internal bool HasReferences => Outputs.Values.Any(BodyReference.IsIn);
 
-    /// <summary>Nothing will happen to the run any more.</summary>
+    /// <summary>Whether the status is final.</summary>
     public bool IsTerminal => Status is "completed" or "partial" or "failed" or "cancelled" or "expired" or "rejected";
 }

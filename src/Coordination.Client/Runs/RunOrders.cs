@@ -6,7 +6,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>What people and programs tell runs that are there, each with the commit of a unit of work.</summary>
+/// <summary>Adds commands for runs, from people and programs, to a unit of work.</summary>
 internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
 {
     private const string UniqueViolation = "23505";
@@ -58,10 +58,8 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
             }
         );
 
-    /// <summary>
-    /// Commits an answer about an effect whose run is over. The first answer counts: a later one, or one about an earlier call, does nothing.
-    /// </summary>
-    /// <returns>False where the journal knows neither the question nor a doubt of the step: an agent without a journal has asked.</returns>
+    /// <summary>Commits the manual resolution of an ended run's effect. The first answer counts; a later one, or one about an earlier call, is ignored.</summary>
+    /// <returns>False if the journal has neither this effect nor any effect in doubt for the step, which means that an agent without a journal asked.</returns>
     /// <exception cref="ArgumentException">The step has effects in doubt, and the question is about no effect of the run.</exception>
     public async Task<bool> SettleOnceAsync(
         Guid runId,
@@ -81,7 +79,7 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
             );
             if (effect is null && all.FirstOrDefault(one => one.StepId == stepId && LeftEffects.IsInDoubt(one.Status)) is { } open)
             {
-                // The run would take any such answer for the end of its doubt.
+                // The run would treat any such answer as resolving the step's effect in doubt.
                 throw new ArgumentException(
                     $"The question does not refer to an effect of run {runId}. Step {stepId} waits for an answer to '{open.QuestionId}'.",
                     nameof(questionId)
@@ -105,12 +103,12 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
                     && error is GuardFailedException { Guard: LeftEffects.Changed } or DbException { SqlState: UniqueViolation }
                 )
             {
-                // Somebody else wrote to the journal at the same moment: the next look shows whether the doubt is left.
+                // Another process wrote to the journal concurrently. The next iteration checks whether the effect is still in doubt.
             }
         }
     }
 
-    /// <summary>Writes down what a person says of an effect whose run is over, and tells the run.</summary>
+    /// <summary>Journals the manual resolution of an ended run's effect, and informs the run.</summary>
     public async Task SettleAsync(
         IUnitOfWork work,
         string tenant,
@@ -131,12 +129,12 @@ internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelo
         }
     }
 
-    /// <param name="work">With its commit.</param>
-    /// <param name="message">What is said.</param>
-    /// <param name="envelope">Of the message.</param>
-    /// <param name="urgent">It goes before others.</param>
-    /// <param name="sentBy">The team in whose name a host says it; null: in its own.</param>
-    /// <exception cref="ArgumentException">The message would break its contract, and be parked where the caller does not look.</exception>
+    /// <param name="work">The unit of work whose commit sends the message.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="envelope">The message's envelope.</param>
+    /// <param name="urgent">Whether the message has priority over others.</param>
+    /// <param name="sentBy">The team on whose behalf a host sends the message; null if it sends in its own name.</param>
+    /// <exception cref="ArgumentException">The message breaks its contract. It would become a dead letter, and the caller would not notice.</exception>
     public static void Send(IUnitOfWork work, object message, Envelope envelope, bool urgent = false, string? sentBy = null)
     {
         if (ContractReader.Check(message) is [var problem, ..])

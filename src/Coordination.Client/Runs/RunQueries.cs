@@ -5,7 +5,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team what is its own.</summary>
+/// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
     private const string Columns =
@@ -15,7 +15,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     private readonly string runs = units.Dialect.Table("own_run");
     private readonly string rejections = units.Dialect.Table("own_rejection");
 
-    /// <summary>Those of these runs that are over, refused ones among them.</summary>
+    /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
     public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
@@ -48,7 +48,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
         };
 
-    /// <summary>The run; a refusal counts only when it came after <paramref name="refusedAt"/>.</summary>
+    /// <summary>Returns the run or its rejection. A rejection counts only if it is later than <paramref name="refusedAt"/>.</summary>
     public async Task<RunInfo?> FindAsync(Guid runId, CancellationToken cancellationToken, DateTimeOffset? refusedAt = null)
     {
         var id = new StatementParameter("run", runId, ColumnKind.Uuid);
@@ -76,7 +76,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         return refused.Count > 0 ? refused[0] : null;
     }
 
-    /// <summary>What became of earlier submissions of this run: the hash of the plan it runs, and when one was refused last.</summary>
+    /// <summary>Returns what earlier submissions of this run left: the hash of the accepted plan and the time of the last rejection.</summary>
     public async Task<(string? PlanHash, DateTimeOffset? RefusedAt)> EarlierAsync(
         Guid runId,
         CancellationToken cancellationToken,
@@ -98,7 +98,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         return (rows?.FirstOrDefault(row => row.Hash is not null).Hash, rows?.FirstOrDefault(row => row.RefusedAt is not null).RefusedAt);
     }
 
-    /// <summary>Those of these runs that never began, because their submission could not be handled.</summary>
+    /// <summary>Returns the dead-lettered submissions of those given runs that never started.</summary>
     public Task<IReadOnlyList<ParkedSubmission>> ParkedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
@@ -112,7 +112,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             cancellationToken
         );
 
-    /// <summary>Whose run it is; null when it is not known yet, or not in this database.</summary>
+    /// <summary>Returns the run's tenant, or null if the run is not known yet or is not in this database.</summary>
     public Task<string?> TenantAsync(Guid runId, CancellationToken cancellationToken) =>
         IfHostedAsync(async () =>
             await units.QueryAsync(
@@ -138,7 +138,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         }
     }
 
-    /// <summary>What steps ask people, of one run or of all.</summary>
+    /// <summary>Returns the open questions of one run or of all runs.</summary>
     public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken)
     {
         var open = await PreviewsAsync(runId, cancellationToken);
@@ -173,7 +173,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
                 RunId = sql.ReadGuid(row, 0),
                 StepId = row.GetString(1),
                 QuestionId = row.GetString(2),
-                // The question stands behind its id there.
+                // The column has the question's text after a prefix with its id.
                 Question = row.GetString(3)[$"an answer to '{row.GetString(2)}': ".Length..],
                 EndsAt = row.IsDBNull(4) ? null : sql.ReadTime(row, 4),
             },
@@ -239,7 +239,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 /// <summary>The submission of a run as a dead letter.</summary>
 internal sealed record ParkedSubmission(long Id, string Reason, string Detail, Guid RunId)
 {
-    /// <summary>What whoever waits for the run is told.</summary>
+    /// <summary>Creates the exception for callers that wait for the run.</summary>
     public TimeoutException Told() =>
         new(
             $"Run {RunId} cannot start: its submission is dead letter {Id}, {Reason}: {Detail} Fix the cause, then run `coordination dead-letters retry {Id}`."

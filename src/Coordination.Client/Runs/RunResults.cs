@@ -4,7 +4,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>How runs stand and end, with their large outputs, for whoever waits for them.</summary>
+/// <summary>Reads and awaits runs, and resolves their externally stored outputs.</summary>
 internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvider time, EndsHere here)
 {
     private const long MostOutputBytes = 64 * 1024 * 1024;
@@ -13,7 +13,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
 
     private readonly RunEnds ends = new(queries, time, here);
 
-    /// <summary>When runs that are submitted anew were refused before: that is not the answer to the new submission.</summary>
+    /// <summary>The time of the previous rejection of each resubmitted run. That rejection is not the result of the new submission.</summary>
     private readonly ConcurrentDictionary<Guid, DateTimeOffset> refusedBefore = new();
 
     public void ForgetRefusal(Guid runId, DateTimeOffset at) => refusedBefore[runId] = at;
@@ -23,7 +23,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
             ? await WholeAsync(run, cancellationToken)
             : null;
 
-    /// <summary>The run, once it is over; null when it is not after so long, or will not be before people have seen to it.</summary>
+    /// <summary>Waits for the run to end. Returns null on timeout, or if its submission is a dead letter that needs an operator.</summary>
     public async Task<RunInfo?> EndAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken)
     {
         try
@@ -44,11 +44,11 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
         while (true)
         {
             var remaining = timeout - time.GetElapsedTime(started);
-            // Told would be the refusal of an earlier submission, too: then it is looked for.
+            // The shared poll would also report the rejection of an earlier submission, so poll a resubmitted run separately.
             var end = refusedBefore.ContainsKey(runId)
                 ? await PauseAsync(Shorter(remaining, AfterRefusal), cancellationToken)
                 : await ends.WaitAsync(runId, Shorter(remaining, LongestWait), cancellationToken);
-            // Large outputs are read with the run, where a database that is away is waited for.
+            // Large outputs are read by the lookup below, which tolerates a database outage.
             if (end is { Status: not "rejected", HasReferences: false })
             {
                 return end;
@@ -82,8 +82,8 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
 
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    /// <summary>The run, or why it cannot be told now: a database that restarts is waited for, too.</summary>
-    /// <exception cref="TimeoutException">It will never begin.</exception>
+    /// <summary>Returns the run or, during a database outage, the error, so that the caller can keep waiting.</summary>
+    /// <exception cref="TimeoutException">The run cannot start, because its submission is a dead letter.</exception>
     private async Task<(RunInfo? Run, Exception? Away)> LookAsync(Guid runId, CancellationToken cancellationToken)
     {
         RunInfo? run;
@@ -101,7 +101,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
         return parked is [var letter, ..] ? throw letter.Told() : (run, null);
     }
 
-    /// <summary>The run with outputs that are stored beside it, the smallest first, as far as there is room: as in the event of its end, others are left out.</summary>
+    /// <summary>Resolves the run's stored outputs, the smallest first, up to the size limit. As in the terminal event, the rest are omitted.</summary>
     private async Task<RunInfo> WholeAsync(RunInfo run, CancellationToken cancellationToken)
     {
         if (!run.HasReferences)

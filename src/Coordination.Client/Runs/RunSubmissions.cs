@@ -7,7 +7,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers;
 
-/// <summary>Submits runs: those that a program asks for, and those that a step calls.</summary>
+/// <summary>Submits runs for programs, and child runs for steps.</summary>
 internal sealed class RunSubmissions(
     IUnitOfWorkFactory units,
     EnvelopeFactory envelopes,
@@ -30,7 +30,7 @@ internal sealed class RunSubmissions(
         return submission.Message.RunId;
     }
 
-    /// <summary>The same in the transaction that is open on the application's connection.</summary>
+    /// <summary>Submits a run in the transaction that is open on the application's connection.</summary>
     public async Task<Guid> SubmitInAsync(
         DbConnection connection,
         RunPlan plan,
@@ -95,8 +95,8 @@ internal sealed class RunSubmissions(
         return (submission, envelope);
     }
 
-    /// <summary>Submits a run that a step calls, if it was not submitted before.</summary>
-    /// <returns>How it ended, or why it was refused; null while neither is known.</returns>
+    /// <summary>Submits a step's child run, unless it was submitted before.</summary>
+    /// <returns>The ended or rejected run; null while its outcome is unknown.</returns>
     public async Task<RunInfo?> CallAsync(
         Guid runId,
         RunPlan plan,
@@ -131,7 +131,7 @@ internal sealed class RunSubmissions(
 
             if ((await queries.ParkedAsync([runId], cancellationToken)).Count > 0)
             {
-                // Its submission is a dead letter: people see to it, and the step waits.
+                // The submission is a dead letter. The step waits until an operator handles it.
                 return null;
             }
         }
@@ -161,7 +161,7 @@ internal sealed class RunSubmissions(
     private static string Sentence(Problem problem) =>
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
-    /// <summary>The host refuses another plan, too, but the run that is there would look like the one asked for.</summary>
+    /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
     private async Task LookForEarlierAsync(SubmitRun run, ICallerTransaction? within, CancellationToken cancellationToken)
     {
         var runId = run.RunId;

@@ -6,15 +6,15 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers;
 
-/// <summary>Submits the plan of a run once more, as a run of its own.</summary>
+/// <summary>Resubmits a run's plan as a new run.</summary>
 internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelopes, BodyStore bodies)
 {
-    /// <summary>The run that a run becomes when it runs again. Whoever asks for that, and how often: it is one run.</summary>
+    /// <summary>Returns the id of a run's rerun. It is deterministic, so repeated requests create only one run.</summary>
     public static Guid IdOf(Guid runId) => DerivedRun.IdOf(runId, $"again\n{runId:N}");
 
-    /// <summary>With the commit of a unit of work. Requester, tenant and what the run is about stay the same, and so does the team that sees it.</summary>
+    /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope and the team that can see the run.</summary>
     /// <returns>The new run's id.</returns>
-    /// <exception cref="ArgumentException">Its plan is not whole any more; the message says so.</exception>
+    /// <exception cref="ArgumentException">The run does not exist, or its plan's stored inputs are missing.</exception>
     public async Task<Guid> SubmitAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
     {
         var again = IdOf(runId);
@@ -60,7 +60,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
         return again;
     }
 
-    /// <summary>The team that has submitted the run, or the one above it where that was first; null where none has, or it is no team any more.</summary>
+    /// <summary>Returns the first team that submitted the run or one of its ancestors; null if there is none or the team no longer exists.</summary>
     private async Task<string?> SubmitterAsync(string watchers, CancellationToken cancellationToken)
     {
         if (watchers.Split('\n', StringSplitOptions.RemoveEmptyEntries) is not [var first, ..])

@@ -1,23 +1,23 @@
 namespace Coordination.Workers;
 
-/// <summary>What may be said about a submission besides its plan.</summary>
+/// <summary>Optional settings of a submission.</summary>
 public sealed record SubmitOptions
 {
-    /// <summary>The run's identity and idempotency key; absent: a new one. Submitting the same id again joins the existing run.</summary>
+    /// <summary>The run's id and idempotency key. Null generates a new id. Submitting the same id again joins the existing run.</summary>
     public Guid? RunId { get; init; }
 
-    /// <summary>Who asks. 1 to 200 characters; absent: the name of this program.</summary>
+    /// <summary>The requester's name, 1 to 200 characters. Null means the name of this program.</summary>
     public string? Requester { get; init; }
 
     /// <summary>What the run is about, for example <c>ticket/4711</c>: one unfinished run per requester and scope.</summary>
     public string? BusinessScope { get; init; }
 
-    /// <summary>Whose work it is, 1 to 64 of <c>a-z 0-9 -</c>; absent: that of the step which submits, else <c>default</c>.</summary>
+    /// <summary>The run's tenant, 1 to 64 of <c>a-z 0-9 -</c>. Null means the tenant of the submitting step, or <c>default</c> outside a step.</summary>
     public string? Tenant { get; init; }
 
     /// <summary>
-    /// For a run that a step submits: it begins a tree of its own instead of being a child of the step's run. Cancelling that run does not stop it, and it does not count
-    /// there.
+    /// Makes a run that a step submits the root of a new tree instead of a child of the step's run. Cancelling the step's run does not cancel it, and it does not count
+    /// towards that tree's limits.
     /// </summary>
     public bool Detached { get; init; }
 

@@ -14,7 +14,7 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
     private readonly ConcurrentDictionary<string, (long ReadAt, IReadOnlyList<string> Places)> cache = new(StringComparer.Ordinal);
 
-    /// <summary>Whether a stop of this place covers a call, given the call's places, because the call's model answers under the stop's name.</summary>
+    /// <summary>Whether the stopped scope covers a call with the given scopes, because the call's model responds under the stopped name.</summary>
     public async Task<bool> CoversAsync(string stopped, string places, CancellationToken cancellationToken)
     {
         if (StopPlaces.ModelIn(stopped) is not { } name)
@@ -24,7 +24,7 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
 
         if (!cache.TryGetValue(name, out var known) || time.GetElapsedTime(known.ReadAt) >= CacheTime)
         {
-            // What was found once stays: while the stop holds the model, its answers become the older rows of the journal.
+            // Keep earlier matches: while the stop pauses the model, its responses drop out of the recent journal rows that are searched.
             cache[name] = known = (time.GetTimestamp(), [.. (await RequestedAsync(name, cancellationToken)).Union(known.Places ?? [])]);
         }
 
@@ -50,7 +50,7 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
         );
         // A client that names neither model nor provider cannot be told from any other.
         var places = requests.Select(requested => requested is null ? StopPlaces.Tool(StopPlaces.Models) : StopPlaces.Model(requested));
-        // A worker of another team, or one that starts later, may see no such answer in the journal.
+        // A worker of another team, or one that starts later, may find no such response in the journal.
         return Dated().Match(name) is { Success: true } dated ? places.Append(StopPlaces.Model(dated.Groups["model"].Value)) : places;
     }
 

@@ -7,8 +7,8 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Tells whoever stops something by its name when nobody is known by that: it may be misspelt. Agent types are known for good; of tools, models and tenants also what was used lately,
-/// so that the answer takes no longer where much is stored.
+/// Warns an operator who stops an unknown name, which may be misspelt. Agent types are known permanently. For tools, models and tenants only recent rows are searched, so
+/// that the check stays fast in a large database.
 /// </summary>
 internal sealed class KnownNames(IUnitOfWorkFactory units)
 {
@@ -17,7 +17,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
 
     private readonly SqlDialect sql = units.Dialect;
 
-    /// <summary>The doubt in words; null: the name is known, has nothing to be known by, or the database does not say.</summary>
+    /// <summary>Returns the warning, or null if the name is known, the scope has no name to check, or the query fails.</summary>
     public async Task<string?> DoubtAsync(string place, CancellationToken cancellationToken)
     {
         var mark = place.IndexOf(':', StringComparison.Ordinal);
@@ -44,7 +44,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
         }
         catch (DbException)
         {
-            // The stop is in force, and that is what counts.
+            // The stop is already in force, so a failed name check must not fail the request.
             return null;
         }
     }

@@ -2,35 +2,35 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>The stops as this process knows them: never older than a second where somebody asks.</summary>
+/// <summary>This process's cache of stops. It is refreshed on request when it is older than one second.</summary>
 internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDeadlines, IDisposable
 {
-    /// <summary>So long after a stop is stored every process knows of it that asks.</summary>
+    /// <summary>The maximum age of the cache: every process that asks sees a stop this long after it was stored.</summary>
     public static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
     private volatile Known known = new([], DateTimeOffset.MinValue, long.MinValue);
     private readonly SemaphoreSlim reading = new(1, 1);
 
-    /// <summary>As last read.</summary>
+    /// <summary>The stops as of the last refresh.</summary>
     public IReadOnlyList<FleetStop> Stops => known.Stops;
 
-    /// <summary>The database clock at the last look.</summary>
+    /// <summary>The database clock at the last refresh.</summary>
     public DateTimeOffset ReadAt => known.ReadAt;
 
-    /// <summary>The database clock as reckoned since the last look.</summary>
+    /// <summary>The database clock, extrapolated from the last refresh.</summary>
     private DateTimeOffset Now => known.ReadAt + time.GetElapsedTime(known.Timestamp);
 
-    /// <summary>The stop that holds this work up, as far as is known here.</summary>
+    /// <summary>Returns the cached stop that pauses work with these scopes, if any.</summary>
     public FleetStop? Holding(string places) => known.Stops.Count == 0 ? null : StopRules.Holding(known.Stops, places, Now);
 
-    /// <summary>Whether a stop is not over, as far as is known here.</summary>
+    /// <summary>Whether the stop is in force according to the cache.</summary>
     public bool IsInForce(Guid id) => known.Stops.Any(stop => stop.Id == id && stop.IsInForce(Now));
 
-    /// <summary>Whether one has ended after this time, as far as is known here.</summary>
+    /// <summary>Whether any cached stop ended after the given time.</summary>
     public bool HasEndedSince(DateTimeOffset time) =>
         known.Stops.Any(stop => stop.Until is { } over && over > time && over <= known.ReadAt);
 
-    /// <summary>How often this process has seen a stop end, whoever looked.</summary>
+    /// <summary>The number of refreshes, by any caller, in which this process saw a stop end.</summary>
     public int Ends { get; private set; }
 
     public async ValueTask<IReadOnlyList<FleetStop>> GetAsync(CancellationToken cancellationToken)
@@ -44,7 +44,7 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
     }
 
     /// <summary>
-    /// How long the work has stood still since then, by the database clock. What is known here may be old, because the process was frozen; without the database it has to do.
+    /// Returns how long the work was paused since the given time. It refreshes the cache, which is stale after a process freeze, and uses it as it is on failure.
     /// </summary>
     public async Task<TimeSpan> StoodAsync(string places, DateTimeOffset since)
     {
@@ -54,18 +54,18 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
         }
         catch (Exception)
         {
-            // Whoever asks must go on.
+            // The caller must continue, so use the cached stops.
         }
 
         return StopRules.Stood(known.Stops, places, since, Now);
     }
 
-    /// <summary>Which stops covered it a message does not tell: all of them may have.</summary>
+    /// <summary>A message does not reveal which stops covered it, so count all of them.</summary>
     async ValueTask<TimeSpan> IMovedDeadlines.SinceAsync(DateTimeOffset since, CancellationToken cancellationToken) =>
         StopRules.Stood(await GetAsync(cancellationToken), since, Now);
 
-    /// <summary>Reads them anew, unless somebody has in the meantime.</summary>
-    /// <param name="old">How old they may be now; zero: they are read after this call.</param>
+    /// <summary>Reloads the stops, unless another caller has done so recently enough.</summary>
+    /// <param name="old">The acceptable age of the cache. Zero forces a read that starts after this call.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task RefreshAsync(TimeSpan old, CancellationToken cancellationToken) => Detached.Invoke(() => ReadAsync(old, cancellationToken));
 

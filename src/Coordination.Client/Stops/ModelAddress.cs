@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 /// <param name="Endpoint">Host, port and path of the provider, without scheme, credentials and query.</param>
 internal sealed record ModelAddress(string? Model, string? Provider, string? Endpoint)
 {
-    /// <summary>The address fits into so many bytes at the front of the arguments.</summary>
+    /// <summary>The maximum size of the address at the start of the arguments, in bytes.</summary>
     public const int MaxBytes = 1_000;
 
     /// <summary>Whether a release that did not record endpoints wrote it.</summary>

@@ -2,18 +2,18 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>Stops work and lets it go on. Made by the container: <c>services.AddRunClient()</c>.</summary>
+/// <summary>Pauses and resumes work with stops. Register it with <c>services.AddRunClient()</c>.</summary>
 public sealed class StopClient
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(366);
 
-    /// <summary>By then whoever waited for a lock that is free has it.</summary>
+    /// <summary>The time within which a blocked transaction acquires a lock that was released.</summary>
     private static readonly TimeSpan Woken = TimeSpan.FromMilliseconds(100);
     private readonly StopStore store;
     private readonly KnownNames names;
     private readonly TimeProvider time;
 
-    /// <summary>Made by the container.</summary>
+    /// <summary>Creates the client. Normally it is resolved from the container.</summary>
     public StopClient(IUnitOfWorkFactory units, TimeProvider time)
     {
         store = new StopStore(units);
@@ -22,15 +22,15 @@ public sealed class StopClient
     }
 
     /// <summary>
-    /// Stops work. When this returns the stop is in force: no effect and no model call that it covers begins any more, wherever its worker is. Nothing fails meanwhile; the steps
-    /// go on from their journals when it is over.
+    /// Pauses work. When this method returns, the stop is in force: no worker starts an effect or a model call that it covers. Nothing fails during the pause, and the
+    /// steps resume from their journals when the stop ends.
     /// </summary>
-    /// <param name="target">What it covers.</param>
-    /// <param name="by">Who stops it, 1 to 200 characters.</param>
-    /// <param name="note">Why, for others to read: up to 500 characters.</param>
-    /// <param name="length">When it ends by itself, a second to 366 days from now; null: when somebody ends it.</param>
+    /// <param name="target">The work that the stop covers.</param>
+    /// <param name="by">The name of the operator who sets the stop, 1 to 200 characters.</param>
+    /// <param name="note">The reason, up to 500 characters.</param>
+    /// <param name="length">The duration, from 1 second to 366 days. With null, the stop lasts until an operator ends it.</param>
     /// <param name="cancellationToken">Stops waiting; the stop may be in force.</param>
-    /// <exception cref="ArgumentException">An argument is out of its range, there is no such run, or it is over.</exception>
+    /// <exception cref="ArgumentException">An argument is out of range, or the run does not exist or has ended.</exception>
     public async Task<StopInForce> StopAsync(
         StopTarget target,
         string by,
@@ -39,7 +39,7 @@ public sealed class StopClient
         CancellationToken cancellationToken = default
     ) => (await StopAsync(Guid.CreateVersion7(), target, by, note, length, cancellationToken)).Stopped;
 
-    /// <summary>The same under an id of the caller's: asked for again, it answers for the first stop, which is not new then.</summary>
+    /// <summary>Sets a stop under the caller's id. Repeating the request returns the first stop and reports that it is not new.</summary>
     /// <exception cref="StopIdTakenException">Another stop has the id.</exception>
     internal async Task<(StopInForce Stopped, bool IsNew)> StopAsync(
         Guid id,
@@ -73,12 +73,12 @@ public sealed class StopClient
             throw new StopIdTakenException(id);
         }
 
-        // By then the run service has heard of it, and no deadline passes any more; and a statement that had begun before has the lock that is looked for now.
+        // After this pause the run service knows the stop, so no deadline expires, and any earlier statement holds the lock that is checked next.
         var (pause, doubt) = (Task.Delay(KnownStops.Fresh * 1.5, time, cancellationToken), names.DoubtAsync(place, cancellationToken));
         await pause;
         if (await store.PassIntentsAsync(of: null, cancellationToken) is { Count: > 0 } held)
         {
-            // An intent that waited for its claim while somebody changed that may have got it after us.
+            // An intent that was blocked by an update of its claim may have acquired the lock after this check did.
             await Task.Delay(Woken, time, cancellationToken);
             await store.PassIntentsAsync(held, cancellationToken);
         }
@@ -97,15 +97,15 @@ public sealed class StopClient
     private async Task<(string Place, Guid? RunId)> PlaceAsync(Guid id, StopTarget target, CancellationToken cancellationToken)
     {
         var run = await store.RunAsync(target.RunId, cancellationToken) ?? throw new NothingToStopException(target.RunId, status: null);
-        // Whoever asks again for a stop that has its run's end behind it gets the same answer.
+        // A repeated request for an existing stop gets the same result, even if the run has ended since.
         return await store.GoesOnAsync(run.RunId, target.WithTree, cancellationToken) || await FindAsync(id, cancellationToken) is not null
             ? (target.WithTree ? StopPlaces.Tree(run.TransactionId) : StopPlaces.Run(run.RunId), run.RunId)
             : throw new NothingToStopException(target.RunId, run.Status);
     }
 
-    /// <summary>Ends a stop: what it held goes on, slowly at first. False when it was over already, or there is none.</summary>
-    /// <param name="stopId">Which.</param>
-    /// <param name="by">Who ends it, 1 to 200 characters.</param>
+    /// <summary>Ends a stop. The paused work resumes gradually. Returns false if the stop has already ended or does not exist.</summary>
+    /// <param name="stopId">The stop's id.</param>
+    /// <param name="by">The name of the operator who ends the stop, 1 to 200 characters.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<bool> ResumeAsync(Guid stopId, string by, CancellationToken cancellationToken = default)
     {
@@ -117,7 +117,7 @@ public sealed class StopClient
         return store.EndAsync(stopId, by, cancellationToken);
     }
 
-    /// <summary>Stops, the newest first: those in force, or with <paramref name="ended"/> the last thousand of all.</summary>
+    /// <summary>Lists the stops in force, the newest first. With <paramref name="ended"/>, lists the last 1,000 stops, including ended ones.</summary>
     public async Task<IReadOnlyList<FleetStop>> ListAsync(bool ended = false, CancellationToken cancellationToken = default)
     {
         var (now, stops) = await store.ReadAsync(cancellationToken);
@@ -125,12 +125,12 @@ public sealed class StopClient
     }
 }
 
-/// <summary>The run that is to be stopped is over, with all of its tree where that was asked for; or there is none.</summary>
+/// <summary>The run to stop does not exist or has ended (with its whole tree, if the tree was the target).</summary>
 internal sealed class NothingToStopException(Guid run, string? status)
     : ArgumentException(status is null ? $"There is no run {run}." : $"Run {run} has already ended: {status}.", "target")
 {
     public bool IsOver => status is not null;
 }
 
-/// <summary>The id of a new stop is that of another one.</summary>
+/// <summary>A different stop already has the requested id.</summary>
 internal sealed class StopIdTakenException(Guid id) : Exception($"A different stop already has the id {id}. Use a new id for a new stop.");

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>The places a piece of work stands in: a stop of any of them covers it.</summary>
+/// <summary>Builds the stop scopes ("places") of a piece of work. A stop on any of these scopes covers the work.</summary>
 internal static class StopPlaces
 {
     public const string Everything = "everything";
@@ -8,7 +8,7 @@ internal static class StopPlaces
     private const string ToolPrefix = "tool:";
     private const string ModelPrefix = "model:";
 
-    /// <summary>The tool that calls of models are journaled as.</summary>
+    /// <summary>The tool name under which model calls are journaled.</summary>
     public const string Models = "model";
 
     public static string Tenant(string tenant) => $"tenant:{tenant}";
@@ -17,12 +17,12 @@ internal static class StopPlaces
 
     public static string Run(Guid runId) => $"run:{runId}";
 
-    /// <summary>Runs of one tree have one transaction.</summary>
+    /// <summary>All runs of a tree share one transaction id.</summary>
     public static string Tree(Guid transactionId) => $"tree:{transactionId}";
 
     public static string Owner(string owner) => OwnerPrefix + InOneLine(owner);
 
-    /// <summary>A tool by its name or its id: <c>refund</c> and <c>refund@2</c> are one.</summary>
+    /// <summary>Returns a tool's scope from its name or id: <c>refund</c> and <c>refund@2</c> have the same scope.</summary>
     public static string Tool(string tool) => ToolPrefix + InOneLine(NameOfTool(tool));
 
     public static string NameOfTool(string tool)
@@ -37,19 +37,19 @@ internal static class StopPlaces
 
     public static string Model(string model) => ModelPrefix + InOneLine(model);
 
-    /// <summary>All of a step as one text, each in a line.</summary>
+    /// <summary>Returns all scopes of a step as one string, one per line.</summary>
     public static string Of(string tenant, IEnumerable<string> agentTypes, Guid runId, Guid transactionId) =>
         $"\n{Everything}\n{Tenant(tenant)}\n{Run(runId)}\n{Tree(transactionId)}\n{string.Concat(agentTypes.Select(type => Agent(type) + "\n"))}";
 
-    /// <summary>Those that one call has besides its step's, to be written behind them.</summary>
-    /// <param name="tool">Its name or id.</param>
-    /// <param name="args">What it is made with: for a model its <see cref="ModelAddress"/>.</param>
+    /// <summary>Returns the additional scopes of one call, to be appended to those of its step.</summary>
+    /// <param name="tool">The tool's name or id.</param>
+    /// <param name="args">The call's arguments. For a model call they contain its <see cref="ModelAddress"/>.</param>
     public static string OfCall(string tool, byte[]? args) =>
         Lines([Tool(tool), .. IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : []]);
 
     public static bool IsModelCall(string? tool) => tool is not null && NameOfTool(tool) == Models;
 
-    /// <summary>The name in a place of a model; null for any other place.</summary>
+    /// <summary>Returns the model name in a model scope, or null for any other scope.</summary>
     public static string? ModelIn(string place) =>
         place.StartsWith(ModelPrefix, StringComparison.Ordinal) ? place[ModelPrefix.Length..] : null;
 
@@ -59,10 +59,10 @@ internal static class StopPlaces
 
     public static bool IsOwner(string place) => place.StartsWith(OwnerPrefix, StringComparison.Ordinal);
 
-    /// <summary>Whether it covers single calls: which runs make such a call shows only when one is held up.</summary>
+    /// <summary>Whether the scope covers individual calls. The affected runs are known only once one of their calls is paused.</summary>
     public static bool IsOfCalls(string place) =>
         place.StartsWith(ToolPrefix, StringComparison.Ordinal) || place.StartsWith(ModelPrefix, StringComparison.Ordinal);
 
-    /// <summary>A name that somebody else gives must not be taken for several places.</summary>
+    /// <summary>Removes control characters, so that an untrusted name cannot be read as several scopes.</summary>
     private static string InOneLine(string name) => name.Any(char.IsControl) ? string.Concat(name.Where(c => !char.IsControl(c))) : name;
 }

@@ -1,15 +1,15 @@
 namespace Coordination.Workers;
 
-/// <summary>What stops mean for a piece of work, which is told by its <see cref="StopPlaces"/>.</summary>
+/// <summary>Applies stops to a piece of work, which is identified by its <see cref="StopPlaces"/>.</summary>
 internal static class StopRules
 {
     public static bool Covers(FleetStop stop, string places) => places.Contains(StopPlaces.Line(stop.Covers), StringComparison.Ordinal);
 
-    /// <summary>Those that were in force at any time after this one.</summary>
+    /// <summary>Returns the stops that were in force at any moment after the given time.</summary>
     public static IEnumerable<FleetStop> Since(IEnumerable<FleetStop> stops, DateTimeOffset time) =>
         stops.Where(stop => stop.Until is not { } over || over > time);
 
-    /// <summary>The stop that holds the work up; null when none does.</summary>
+    /// <summary>Returns the stop that pauses the work, or null if none does.</summary>
     public static FleetStop? Holding(IReadOnlyList<FleetStop> stops, string places, DateTimeOffset now)
     {
         foreach (var stop in stops)
@@ -23,11 +23,11 @@ internal static class StopRules
         return null;
     }
 
-    /// <summary>How long the work has stood still in this time; where several stops covered it, their common time counts once.</summary>
+    /// <summary>Returns how long the work was paused in the interval. Overlapping stops count once.</summary>
     public static TimeSpan Stood(IReadOnlyList<FleetStop> stops, string places, DateTimeOffset from, DateTimeOffset to) =>
         stops.Count == 0 ? TimeSpan.Zero : Stood(stops.Where(stop => Covers(stop, places)), from, to);
 
-    /// <summary>The same of work that all of these stops covered.</summary>
+    /// <summary>Returns the pause duration of work that all the given stops cover.</summary>
     public static TimeSpan Stood(IEnumerable<FleetStop> covering, DateTimeOffset from, DateTimeOffset to)
     {
         var (stood, reached) = (TimeSpan.Zero, from);

@@ -11,11 +11,11 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("fleet_stop");
 
-    /// <summary>A condition: no stop in force covers the places in this parameter.</summary>
+    /// <summary>Returns an SQL condition that is true if no stop in force covers the scopes in the given parameter.</summary>
     public static string None(SqlDialect sql, string places) =>
         $"NOT EXISTS (SELECT 1 FROM {sql.Table("fleet_stop")} AS h WHERE h.ended_at IS NULL AND (h.ends_at IS NULL OR h.ends_at > {sql.Now}) AND {sql.Contains(places, "h.covers")})";
 
-    /// <summary>The database clock, and all stops that a run of today may have met, the newest first.</summary>
+    /// <summary>Returns the database clock and the latest 1,000 stops, which may affect current runs, the newest first.</summary>
     public async Task<(DateTimeOffset Now, IReadOnlyList<FleetStop> Stops)> ReadAsync(CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
@@ -31,7 +31,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         return (rows[0].Now, [.. rows.Select(row => row.Stop).OfType<FleetStop>()]);
     }
 
-    /// <summary>The same for whoever works without the table, too: a host of runs alone need not have those of workers.</summary>
+    /// <summary>Reads the stops, or returns none if the table is missing: a host that only orchestrates runs need not have the workers' tables.</summary>
     public async Task<(DateTimeOffset Now, IReadOnlyList<FleetStop> Stops)> ReadIfThereAsync(CancellationToken cancellationToken)
     {
         try
@@ -58,7 +58,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
             RunId = row.IsDBNull(9) ? null : sql.ReadGuid(row, 9),
         };
 
-    /// <summary>False when there is one with this id.</summary>
+    /// <summary>Inserts a stop. Returns false if the id already exists.</summary>
     public async Task<bool> AddAsync(
         Guid id,
         string place,
@@ -89,7 +89,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
             cancellationToken
         ) > 0;
 
-    /// <summary>False when it was over already, or there is none.</summary>
+    /// <summary>Ends a stop. Returns false if it has already ended or does not exist.</summary>
     public async Task<bool> EndAsync(Guid id, string by, CancellationToken cancellationToken) =>
         await units.ExecuteAsync(
             new Statement(
@@ -101,12 +101,12 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         ) > 0;
 
     /// <summary>
-    /// Returns when every commit of an intent is over that had begun before: such a commit holds its claim. Claims that nobody holds are passed in one statement; the others one
-    /// by one, so that this waits for one lock and holds no other.
+    /// Waits for all intent commits that are already in progress; each of them locks its claim. One statement checks the unlocked claims. The locked ones are awaited one
+    /// at a time, so that this method holds no lock while it waits for another.
     /// </summary>
-    /// <param name="of">Only of these claims; null: of all.</param>
+    /// <param name="of">The claims to check; null means all.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    /// <returns>Claims that somebody held.</returns>
+    /// <returns>The claims that were locked.</returns>
     public async Task<IReadOnlyList<Guid>> PassIntentsAsync(IReadOnlyList<Guid>? of, CancellationToken cancellationToken)
     {
         var claims = sql.Table("step_claim");
@@ -135,7 +135,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
             return ids;
         });
 
-    /// <summary>Calls that were admitted and have not ended, of claims that somebody holds or held when he vanished.</summary>
+    /// <summary>Returns the admitted, unfinished calls in a scope, for claims that have an owner, even one that has crashed.</summary>
     public async Task<IReadOnlyList<CallUnderWay>> CallsAsync(string place, CancellationToken cancellationToken)
     {
         var (claims, journal) = (sql.Table("step_claim"), sql.Table("effect_journal"));
@@ -211,7 +211,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
 
     private static readonly IReadOnlyDictionary<string, string> NoOwners = new Dictionary<string, string>(0, StringComparer.Ordinal);
 
-    /// <summary>To whom agent types belong, as they have announced it.</summary>
+    /// <summary>Returns the registered owner of each agent type.</summary>
     public async Task<IReadOnlyDictionary<string, string>> OwnersAsync(CancellationToken cancellationToken)
     {
         try
@@ -229,7 +229,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         }
     }
 
-    /// <summary>The run that has an id, which is another one where its submission has joined that; null when there is none.</summary>
+    /// <summary>Returns the run with this id, or the run that its submission joined; null if there is none.</summary>
     public async Task<StoppableRun?> RunAsync(Guid runId, CancellationToken cancellationToken) =>
         await units.QueryAsync(
             new Statement(
@@ -243,7 +243,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
             ? run
             : null;
 
-    /// <summary>Whether something may still happen to a run, or to any of its tree: it has not ended, or something is being undone.</summary>
+    /// <summary>Whether the run, or optionally any run of its tree, is still active: it has not ended, or a step is being compensated.</summary>
     public async Task<bool> GoesOnAsync(Guid runId, bool withTree, CancellationToken cancellationToken)
     {
         var (child, tree) = (sql.Table("coord_v1_children"), "SELECT @run AS run_id");
@@ -272,8 +272,8 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     }
 }
 
-/// <summary>A run that somebody wants stopped.</summary>
+/// <summary>A run that is the target of a stop.</summary>
 /// <param name="RunId">Its id.</param>
-/// <param name="TransactionId">What the runs of its tree have in common.</param>
-/// <param name="Status">As its view has it.</param>
+/// <param name="TransactionId">The id that all runs of its tree share.</param>
+/// <param name="Status">Its status as the view shows it.</param>
 internal sealed record StoppableRun(Guid RunId, Guid TransactionId, string Status);

@@ -21,29 +21,29 @@ public sealed class StopTarget
     /// <summary>The work of all agent types that belong to this owner, and the runs that need them: <c>AgentOptions.Owner</c>.</summary>
     public static StopTarget Owner(string owner) => new(StopPlaces.Owner(Name(owner, nameof(owner))));
 
-    /// <summary>All calls of a tool, in any of its versions. A step works on until it makes such a call.</summary>
-    /// <param name="tool">Its name, for example <c>refund</c>. This is the only kind of stop that also holds reads.</param>
+    /// <summary>All calls of a tool, in any version. A step continues until it makes such a call.</summary>
+    /// <param name="tool">The tool's name, for example <c>refund</c>. This is the only kind of stop that also pauses reads.</param>
     public static StopTarget Tool(string tool) => new(StopPlaces.Tool(Name(tool, nameof(tool))));
 
-    /// <summary>All calls of a model, or of all models of a provider. A step works on until it makes such a call.</summary>
+    /// <summary>All calls of a model, or of all models of a provider. A step continues until it makes such a call.</summary>
     /// <param name="model">
     /// The model as the agent requests it or as it answers (<c>gpt-5</c>, <c>gpt-5-2025-08-07</c>), its endpoint (<c>api.openai.com</c>), or the name that
     /// the SDK gives to all its providers (<c>openai</c>).
     /// </param>
     public static StopTarget Model(string model) => new(StopPlaces.Model(Name(model, nameof(model))));
 
-    /// <summary>One run, without those that its steps have asked for.</summary>
+    /// <summary>One run, without its child runs.</summary>
     public static StopTarget Run(Guid runId) => new(runId, withTree: false);
 
-    /// <summary>A run with all runs above and below it.</summary>
+    /// <summary>The whole tree of runs that this run belongs to.</summary>
     public static StopTarget Tree(Guid runId) => new(runId, withTree: true);
 
-    /// <summary>Null where a run is named: where that stands has to be looked up.</summary>
+    /// <summary>The stop scope. Null if the target is a run, whose scope must be looked up.</summary>
     internal string? Place { get; }
 
     internal Guid RunId { get; }
 
-    /// <summary>The whole tree of the run.</summary>
+    /// <summary>Whether the target is the run's whole tree.</summary>
     internal bool WithTree { get; }
 
     private static string Name(string name, string parameter) =>

@@ -7,15 +7,15 @@ using Coordination.Persistence;
 namespace Coordination.Sagas.Claims;
 
 /// <summary>
-/// The orderer's side of the table <c>step_claim</c>. A worker adds the row of an attempt when it takes the order; until then there is none, and an ordinary
-/// step costs its run nothing here. Only when an order has waited for long, or is not wanted any more, the row is written here: left for anyone, or
-/// over. Both sides add the same key, so whichever commits first wins and the other sees it.
+/// The dispatcher's side of the table <c>step_claim</c>. A worker inserts an attempt's row when it claims the command, so an ordinary step costs its run no write here.
+/// The dispatcher writes the row only if a command has waited long (open to any worker) or is withdrawn (done). Both sides insert the same key, so the first commit wins
+/// and the other side sees it.
 /// </summary>
 internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string>> localAgentTypes, TimeProvider time)
 {
     private readonly SqlDialect sql = units.Dialect;
 
-    // As the workers store an order: they read what is written here.
+    // Must match the format in which workers store a command, because they read these rows.
     private static readonly JsonSerializerOptions Stored = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
@@ -34,11 +34,11 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
     private volatile bool areThereClaims;
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether workers of this type take orders by claims. Without the library nobody does.</summary>
-    /// <param name="work">The unit of work that wants to know: it has a connection.</param>
+    /// <summary>Whether the workers of this type claim their commands. External workers, which do not use the library, never do.</summary>
+    /// <param name="work">The caller's unit of work, whose connection is used.</param>
     /// <param name="agentType">The type.</param>
     /// <param name="cancellationToken">Cancels.</param>
-    /// <param name="fresh">An answer of a second ago will not do.</param>
+    /// <param name="fresh">Bypasses the one-second cache of negative results.</param>
     public async ValueTask<bool> AreClaimedAsync(
         IUnitOfWork work,
         string agentType,
@@ -46,10 +46,10 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         bool fresh = false
     )
     {
-        // A type that was once served so stays so: read only for one that this process has not met as such.
+        // A type that has used claims keeps doing so. Query only for types that this process has not seen claiming.
         if (!claiming.Contains(agentType) && (fresh || readAt == 0 || time.GetElapsedTime(readAt) >= ReadAgain))
         {
-            // Agents of this very process claim before their announcement has been handled.
+            // Local agents claim commands even before their announcement is handled.
             var local = localAgentTypes().ToList();
             if (local.Contains(agentType, StringComparer.Ordinal))
             {
@@ -66,7 +66,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
 
     private async Task<HashSet<string>> ClaimingAsync(IUnitOfWork work, CancellationToken cancellationToken)
     {
-        // Workers of the first release claim, too, and do not say so: what they hold at the moment tells. Embedded there are none beside this process.
+        // Workers of the first release claim without announcing it, so their open claims count too. An embedded store has no workers outside this process.
         var held =
             sql.IsEmbedded || !await AreThereClaimsAsync(work, cancellationToken)
                 ? ""
@@ -74,7 +74,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         return [.. await work.QueryAsync(new Statement(types + held), row => row.GetString(0), cancellationToken)];
     }
 
-    /// <summary>A host of runs alone need not have the workers' tables.</summary>
+    /// <summary>Whether the claims table exists. A host that only orchestrates runs need not have the workers' tables.</summary>
     private async Task<bool> AreThereClaimsAsync(IUnitOfWork work, CancellationToken cancellationToken) =>
         await work.QueryAsync(
             new Statement("SELECT to_regclass(@table) IS NOT NULL", ("table", table, ColumnKind.Text)),
@@ -83,7 +83,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         )
             is [true];
 
-    /// <summary>Where an attempt stands with the workers of its type.</summary>
+    /// <summary>Looks up the state of an attempt in the claims table.</summary>
     public async ValueTask<AttemptLook> LookAsync(
         IUnitOfWork work,
         AttemptKey attempt,
@@ -129,7 +129,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         };
     }
 
-    /// <summary>Any team can send an invalid message about any run. Only a dead letter of the step's own team, or of no team, can be the step's answer.</summary>
+    /// <summary>Any team can send an invalid message about any run. Only a dead letter of the step's own team, or of no team, can be the step's result.</summary>
     private string IsOfOwnTeam =>
         $"""
             NOT {HasHeader(Team.AuthorHeader, "")} AND (NOT {HasHeader(Team.Header, "")} OR EXISTS (SELECT 1 FROM {sql.Table("team")} t
@@ -143,10 +143,10 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
 
     private static string Short(string text) => text.Length <= 500 ? text : text[..500];
 
-    /// <summary>A step may go on: a run that it has called is over. Whoever is about to rest sees it, too.</summary>
+    /// <summary>Wakes a step whose child run has ended. A worker that is about to suspend the step sees the wake-up too.</summary>
     public async ValueTask WakeAsync(IUnitOfWork work, Guid runId, string stepId, CancellationToken cancellationToken)
     {
-        // Whoever calls runs without the library waits in its own way.
+        // External workers that start child runs wait for them by their own means.
         if (!sql.IsEmbedded && !(areThereClaims |= await AreThereClaimsAsync(work, cancellationToken)))
             return;
         work.Execute(
@@ -161,7 +161,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         );
     }
 
-    /// <summary>Leaves an order for any worker of its type, whatever became of the message that carried it.</summary>
+    /// <summary>Stores a command as an open claim for any worker of its type, in case its message was lost.</summary>
     public void LeaveForAnyone(IUnitOfWork work, IStepMessage order, string agentType, Envelope envelope)
     {
         var message = JsonSerializer.SerializeToNode(order, order.GetType(), Stored)!.AsObject();
@@ -181,13 +181,13 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
     }
 
     /// <summary>
-    /// Takes back an attempt: one that nobody has begun is over, and true is the answer; whoever carries it out is asked to stop. With
-    /// <paramref name="force"/> nobody resumes it either.
+    /// Withdraws an attempt. If no worker has started it, it ends and the result is true; otherwise its worker is asked to cancel it. With <paramref name="force"/>, no
+    /// other worker resumes it either.
     /// </summary>
     /// <param name="work">The unit of work of the decision.</param>
     /// <param name="attempt">The attempt.</param>
-    /// <param name="keep">How long its order may still arrive.</param>
-    /// <param name="force">Nobody waits for an answer.</param>
+    /// <param name="keep">How long the command may still arrive.</param>
+    /// <param name="force">Whether the run stops waiting for a result.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async ValueTask<bool> WithdrawAsync(
         IUnitOfWork work,
@@ -197,7 +197,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         CancellationToken cancellationToken
     )
     {
-        // Nobody has it: it was never taken, or, with force, its worker is gone. One that rests, or waits for a worker of its version, is answered by any worker now.
+        // Free: never claimed or, with force, without a live owner. An attempt that is suspended or waits for a compatible worker becomes due for any worker now.
         var free = $"(c.epoch = 0 OR (@force AND (c.owner IS NULL OR c.expires_at <= {sql.Now})))";
         var ended = await work.QueryAsync(
             new Statement(
@@ -217,7 +217,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         return ended is [true];
     }
 
-    /// <summary>Takes back what nobody has begun, without waiting for anybody: with the commit, and in the group's transaction.</summary>
+    /// <summary>Withdraws attempts that no worker has started. It waits for no lock and takes part in the group commit.</summary>
     public void Refuse(IUnitOfWork work, IReadOnlyCollection<AttemptKey> attempts, TimeSpan keep)
     {
         foreach (var attempt in attempts)
@@ -229,7 +229,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
                 )
             );
         }
-        // Stored for anyone meanwhile. Who takes one at this moment has begun it.
+        // Also end attempts that were stored as open claims meanwhile. A row that a worker is claiming right now counts as started and is skipped.
         foreach (var run in attempts.Select(attempt => attempt.RunId).Distinct())
         {
             work.Execute(
@@ -268,48 +268,48 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
         ];
 }
 
-/// <summary>Names an attempt, and who is to carry it out.</summary>
+/// <summary>Identifies an attempt and the agent type that executes it.</summary>
 /// <param name="RunId">The run, or the ballot.</param>
 /// <param name="StepId">The step, or the vote.</param>
-/// <param name="Number">Which attempt.</param>
-/// <param name="Compensating">It undoes the step.</param>
-/// <param name="AgentType">Whose workers.</param>
-/// <param name="Tenant">Of the run.</param>
+/// <param name="Number">The attempt number.</param>
+/// <param name="Compensating">Whether the attempt compensates the step.</param>
+/// <param name="AgentType">The agent type that executes it.</param>
+/// <param name="Tenant">The run's tenant.</param>
 internal sealed record AttemptKey(Guid RunId, string StepId, int Number, bool Compensating, string AgentType, string Tenant);
 
-/// <summary>What was found of an attempt.</summary>
-/// <param name="Place">Where it stands.</param>
-/// <param name="Since">How long it has been over.</param>
-/// <param name="Parked">Why its answer was refused.</param>
+/// <summary>The result of looking up an attempt.</summary>
+/// <param name="Place">The attempt's state.</param>
+/// <param name="Since">The time since it ended.</param>
+/// <param name="Parked">Why its result became a dead letter.</param>
 internal readonly record struct AttemptLook(AttemptPlace Place, TimeSpan Since = default, ParkedAnswer? Parked = null)
 {
-    /// <summary>When an order to an agent without the library is given up; null before it is sent.</summary>
+    /// <summary>When a command to an external worker times out; null until it is sent.</summary>
     public DateTimeOffset? Until { get; init; }
 }
 
-/// <summary>An answer that never reached the run.</summary>
+/// <summary>A result that became a dead letter and never reached the run.</summary>
 /// <param name="Reason">A reason code.</param>
-/// <param name="Detail">For a person to read.</param>
+/// <param name="Detail">A human-readable explanation.</param>
 internal sealed record ParkedAnswer(string Reason, string Detail);
 
-/// <summary>Where an attempt stands with the workers of its type.</summary>
+/// <summary>The state of an attempt on the workers' side.</summary>
 internal enum AttemptPlace
 {
-    /// <summary>Nobody can say: the type is served without the library, and the first release sent the order.</summary>
+    /// <summary>Not tracked: the type has external workers, and the first release sent the command.</summary>
     Unknown,
 
-    /// <summary>For an agent without the library, and not sent yet.</summary>
+    /// <summary>The command for an external worker is held back and not sent yet.</summary>
     Held,
 
-    /// <summary>With an agent without the library.</summary>
+    /// <summary>The command was sent to an external worker.</summary>
     Sent,
 
-    /// <summary>Nobody has taken it.</summary>
+    /// <summary>No worker has claimed the command.</summary>
     Queued,
 
-    /// <summary>A worker carries it out, or one will: it keeps the attempt's time.</summary>
+    /// <summary>A worker is executing the attempt or will do so, and enforces its timeout.</summary>
     Claimed,
 
-    /// <summary>It ended, and its answer has not arrived.</summary>
+    /// <summary>The attempt ended, but its result has not arrived.</summary>
     Over,
 }

@@ -3,12 +3,12 @@ using Coordination.Persistence;
 
 namespace Coordination.Sagas.Claims;
 
-/// <summary>Where stops have held up steps and votes: their claims remember the places. Runs that wait for a called run stand where that stands.</summary>
+/// <summary>Reads the scopes in which stops paused steps and votes, as recorded in their claims. A parent inherits the scopes of the child runs it awaits.</summary>
 internal sealed class HeldWork : IDisposable
 {
     private const int Most = 50_000;
 
-    /// <summary>Whoever asks has a connection already: no more than these take a second one.</summary>
+    /// <summary>Limits concurrent queries, because each caller already holds a connection and takes a second one.</summary>
     private const int AtOnce = 4;
 
     private readonly IUnitOfWorkFactory units;
@@ -22,14 +22,14 @@ internal sealed class HeldWork : IDisposable
         all = new(time, async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Places));
     }
 
-    /// <summary>The places of a piece of work, as they were some seconds ago: good enough while its time is not over.</summary>
+    /// <summary>Returns the work's scopes from a cache that is a few seconds old. That is sufficient until its deadline is reached.</summary>
     public async ValueTask<IEnumerable<string>> LatelyAsync(Guid[] claimedAs, CancellationToken cancellationToken)
     {
         var known = await all.GetAsync(cancellationToken);
         return claimedAs.SelectMany(id => known[id]);
     }
 
-    /// <summary>The places of a piece of work now.</summary>
+    /// <summary>Returns the work's current scopes.</summary>
     public async ValueTask<IEnumerable<string>> NowAsync(Guid[] claimedAs, CancellationToken cancellationToken)
     {
         await places.WaitAsync(cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class HeldWork : IDisposable
         }
         catch (DbException error) when (sql.IsMissingTable(error))
         {
-            // A host of runs alone need not have the workers' tables.
+            // A host that only orchestrates runs need not have the workers' tables.
             return [];
         }
     }

@@ -1,6 +1,6 @@
 namespace Coordination.Sagas.Claims;
 
-/// <summary>What was read some seconds ago: one reading, and one connection, for all who ask meanwhile.</summary>
+/// <summary>Caches a value for a few seconds. Concurrent callers share one read and one connection.</summary>
 internal sealed class Lately<T>(TimeProvider time, Func<CancellationToken, Task<T>> read) : IDisposable
     where T : class
 {

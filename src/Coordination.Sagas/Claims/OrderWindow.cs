@@ -6,39 +6,39 @@ using Coordination.Persistence;
 namespace Coordination.Sagas.Claims;
 
 /// <summary>
-/// Orders to agents without the library. Nobody there puts aside what he cannot begin, and an order's time runs from the moment it is sent. So a type has only a few at
-/// a time, more while it answers quickly; the others wait as messages that are not due, and each answer lets the next one go.
+/// Limits in-flight commands to external workers, which do not store commands they cannot start and whose timeout starts on send. A type's window grows by one after a
+/// fast reply and halves after a slow one (AIMD). Other commands wait as delayed messages, and each reply releases the next.
 /// </summary>
 internal sealed class OrderWindow(IUnitOfWorkFactory units)
 {
     private const int Narrowest = 4;
     private const int Widest = 1_000;
 
-    // Up to this width orders are counted one transaction at a time. In a wider one, those few that go at the same moment make no difference.
+    // Up to this width, commands are counted under a lock. In a wider window, a few concurrent extra commands do not matter.
     private const int Exact = 32;
     private const long ExactLock = 0x6F72646572; // "order"
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("agent_order");
 
-    // Of this process, which sees its part of the answers. One that has just started begins with few.
+    // Window widths are per process, and each process sees only its share of the replies. A new process starts with the narrowest window.
     private readonly ConcurrentDictionary<string, int> widths = new(StringComparer.Ordinal);
 
-    // Types of which this process has kept orders back.
+    // The agent types for which this process has held commands back.
     private readonly ConcurrentDictionary<string, byte> holding = new(StringComparer.Ordinal);
 
-    /// <summary>Lets all orders go of a type that turned out to have the library: its workers store what they cannot begin.</summary>
+    /// <summary>Releases all held commands of a type that turned out to use the library, whose workers store the commands they cannot start.</summary>
     public async ValueTask ReleaseAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
         if (holding.TryRemove(agentType, out _))
             await LetGoAsync(work, agentType, int.MaxValue, cancellationToken);
     }
 
-    /// <summary>Sends an order, now or when there is room.</summary>
+    /// <summary>Sends a command now, or holds it until the window has capacity.</summary>
     /// <param name="work">The unit of work of the decision.</param>
     /// <param name="order">The message.</param>
-    /// <param name="attempt">What it is about.</param>
-    /// <param name="time">What the agent has for it, from its sending.</param>
-    /// <param name="atMost">How long it may wait.</param>
+    /// <param name="attempt">The attempt that the command starts.</param>
+    /// <param name="time">The agent's timeout, counted from when the command is sent.</param>
+    /// <param name="atMost">The longest time the command may be held.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async ValueTask SendAsync(
         IUnitOfWork work,
@@ -69,7 +69,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
         );
     }
 
-    /// <summary>Where an order stands. One that waits goes now if there is room.</summary>
+    /// <summary>Looks up a command's state. If it is held, releases as many held commands as the window allows.</summary>
     public async ValueTask<AttemptLook> LookAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
     {
         var found = await work.QueryAsync(
@@ -88,7 +88,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
         return look;
     }
 
-    /// <summary>Takes back an order that has not been sent; false when it has.</summary>
+    /// <summary>Withdraws a held command. Returns false if it was already sent.</summary>
     public async ValueTask<bool> WithdrawAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
     {
         var token = TokenOf(attempt);
@@ -102,7 +102,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
         return removed.Count > 0;
     }
 
-    /// <summary>The run has done with an attempt: the next order has its place.</summary>
+    /// <summary>Frees the window slot of an attempt that the run no longer waits for, and releases the next command.</summary>
     public async ValueTask OverAsync(IUnitOfWork work, AttemptKey attempt, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var took = await work.QueryAsync(
@@ -115,7 +115,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
         );
         if (took is not [var part, ..])
             return;
-        // One that took half of its time and more was among too many.
+        // An attempt that used half of its timeout or more indicates overload.
         widths.AddOrUpdate(
             attempt.AgentType,
             Narrowest,
@@ -124,7 +124,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
         await NextAsync(work, attempt.AgentType, cancellationToken);
     }
 
-    /// <summary>Lets those go that there is room for, the oldest first.</summary>
+    /// <summary>Releases as many held commands as the window allows, the oldest first.</summary>
     private async ValueTask NextAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
         if (await RoomAsync(work, agentType, cancellationToken) is > 0 and var room)

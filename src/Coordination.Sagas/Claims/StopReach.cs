@@ -2,36 +2,36 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Claims;
 
-/// <summary>Work whose time may stand still: a run or a ballot.</summary>
+/// <summary>Work that a stop can pause: a run or a ballot.</summary>
 internal sealed record StoppableWork
 {
     public required string Tenant { get; init; }
 
-    /// <summary>Whose workers it needs.</summary>
+    /// <summary>The agent types that it needs.</summary>
     public required IEnumerable<string> AgentTypes { get; init; }
 
-    /// <summary>The run, or the one that waits for the ballot.</summary>
+    /// <summary>The run, or the run that waits for the ballot.</summary>
     public required Guid RunId { get; init; }
     public required Guid TransactionId { get; init; }
 
-    /// <summary>What claims know it by: the run with the ballots it waits for, or the ballot.</summary>
+    /// <summary>The ids under which its claims are stored: those of the run and the ballots it waits for, or that of the ballot.</summary>
     public required IEnumerable<Guid> ClaimedAs { get; init; }
 
-    /// <summary>Until when it was reckoned before how long it has stood still.</summary>
+    /// <summary>The time up to which its pauses are already accounted for.</summary>
     public required DateTimeOffset Since { get; init; }
 }
 
 /// <summary>
-/// Which stops reach a piece of work. It costs nothing where no stop was in force since that was last asked. Tenant, agent types and runs are known by themselves, and the owners of
-/// agent types by the registry. Who calls a tool or a model, or waits for a run that does, is known when such a call was held up.
+/// Determines which stops cover a piece of work. It needs no query if no stop was in force since the last check. Tenant, agent types and runs come from the work, and
+/// owners from the registry. Tool and model scopes, including those of child runs, are known only once such a call was paused.
 /// </summary>
 internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held, TimeProvider time) : IDisposable
 {
     private readonly Lately<IReadOnlyDictionary<string, string>> owners = new(time, store.OwnersAsync);
 
-    /// <summary>The stops since then, and all places the work stands in; null when there were none.</summary>
+    /// <summary>Returns the stops since the work's last accounted pause, with all its scopes; null if there were no stops.</summary>
     /// <param name="work">The work.</param>
-    /// <param name="isTimeUp">Its time may be over: what was held up a moment ago counts as well.</param>
+    /// <param name="isTimeUp">Whether its deadline may have passed. If so, the cache is bypassed, so that a call paused a moment ago counts.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public async ValueTask<ReachingStops?> OfAsync(StoppableWork work, bool isTimeUp, CancellationToken cancellationToken)
     {
@@ -46,7 +46,7 @@ internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held
                 work.AgentTypes.Select(type => ownerOf.GetValueOrDefault(type)).OfType<string>().Select(StopPlaces.Owner)
             );
         }
-        // Outside of the unit of work: a read inside would keep it out of the group commit.
+        // Read outside the unit of work, because a read inside would exclude it from the group commit.
         if (!stops.TrueForAll(stop => StopRules.Covers(stop, places)))
             places += string.Concat(
                 isTimeUp
@@ -59,15 +59,15 @@ internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held
     public void Dispose() => owners.Dispose();
 }
 
-/// <summary>Stops that may have held up a piece of work.</summary>
+/// <summary>The stops that may have paused a piece of work.</summary>
 /// <param name="Stops">The stops.</param>
-/// <param name="Places">Where the work stands.</param>
+/// <param name="Places">The work's stop scopes.</param>
 internal sealed record ReachingStops(IReadOnlyList<FleetStop> Stops, string Places)
 {
-    /// <summary>Whether it stands still now.</summary>
+    /// <summary>Whether the work is paused now.</summary>
     public bool AreInForce(DateTimeOffset now) => Holding(now) is not null;
 
-    /// <summary>The stop because of which it does; null when it does not.</summary>
+    /// <summary>Returns the stop that pauses the work, or null if none does.</summary>
     public FleetStop? Holding(DateTimeOffset now) => StopRules.Holding(Stops, Places, now);
 
     public TimeSpan Stood(DateTimeOffset from, DateTimeOffset to) => StopRules.Stood(Stops, Places, from, to);

@@ -5,10 +5,10 @@ using MassTransit;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Remembers which agent types there are: the plan check asks it. A type stays known while its workers are away; its work waits.</summary>
+/// <summary>Records the agent types for plan validation. A type stays registered while its workers are unavailable, and its work waits.</summary>
 internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
 {
-    // An instance is a process: after a day of silence it does not come back under its name.
+    // An instance is a process. After a day without announcements it is not expected to return under the same name.
     private const long ForgetAfterMs = 24 * 60 * 60 * 1_000L;
 
     private readonly string type =
@@ -36,7 +36,7 @@ internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
         var agent = context.Message;
         var contracts = JsonSerializer.Serialize(agent.Contracts, RunJson.Default.IReadOnlyListString);
         work.Execute(new Statement(type, ("type", agent.AgentType, ColumnKind.Text), ("claims", agent.Claims is true, ColumnKind.Bool)));
-        // An instance of before, or in another language, that says nothing takes nothing back.
+        // An older instance, or one in another language, may announce no metadata. That must not erase the stored values.
         if (agent is not { Owner: null, Contact: null, Purpose: null, Tools: null })
         {
             var tools = agent.Tools?.OrderBy(tool => tool.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
@@ -55,7 +55,7 @@ internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
                 )
             );
         }
-        // Said apart from the rest, so that an agent can also take it back.
+        // The limits are updated separately from the other metadata, so that an agent can also reset them.
         if (agent.Calls is { } limits)
             work.Execute(
                 new Statement(

@@ -6,10 +6,10 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Which of several answers say the same: <c>exact</c>, <c>fields</c> or <c>numeric</c>.</summary>
+/// <summary>Compares the outputs of several agents in one of the modes <c>exact</c>, <c>fields</c> and <c>numeric</c>.</summary>
 internal static class AnswerComparison
 {
-    /// <summary>One answer of each kind, in the order they were given. An answer is of the kind of the first it equals.</summary>
+    /// <summary>Returns the distinct outputs in their original order. An output is grouped with the first one that it equals.</summary>
     public static IReadOnlyList<JsonElement> Distinct(IEnumerable<JsonElement> answers, AgreementPlan agreement)
     {
         var kinds = new List<JsonElement>();

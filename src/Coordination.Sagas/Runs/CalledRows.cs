@@ -2,15 +2,15 @@ using System.Text.Json;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>What the rows of runs say to those that have called them, and the other way round. Pure.</summary>
+/// <summary>Interprets a child run's row for its parent, and the parent's row for the child. Pure.</summary>
 internal static class CalledRows
 {
-    /// <param name="runId">The called run.</param>
-    /// <param name="stepId">The step that called it.</param>
+    /// <param name="runId">The child run.</param>
+    /// <param name="stepId">The parent step.</param>
     /// <param name="endedAt">When it ended.</param>
     /// <param name="ending">Its <see cref="RunEnding"/>.</param>
-    /// <param name="historyCount">Entries of its history.</param>
-    /// <param name="written">Plan and steps, where the plan may have a pivot.</param>
+    /// <param name="historyCount">The number of entries in its history.</param>
+    /// <param name="written">The JSON of its plan and steps, if the plan may have a pivot.</param>
     public static CalledRun Of(
         Guid runId,
         string stepId,
@@ -28,14 +28,14 @@ internal static class CalledRows
             endedAt,
             endedAt is null ? UndoStanding.Unfinished
                 : early is null ? UndoStanding.Done
-                // An earlier release ended it: what it left its terminal event has named.
+                // An earlier release ended this run. Its terminal event has already listed the uncompensated steps.
                 : early.Standing ?? UndoStanding.Undone,
             early?.Pivot is { } told && told > own ? told : own,
             historyCount
         );
     }
 
-    /// <summary>Whether a run that is being undone has asked another one to undo itself.</summary>
+    /// <summary>Whether a compensating parent has asked the given child run to compensate.</summary>
     public static bool Asks(string ending, Guid runId) =>
         (Ending(ending)?.Called ?? []).Any(one =>
             one.RunId == runId && one.Standing is UndoStanding.Undoing or UndoStanding.TriedOn or UndoStanding.Left

@@ -1,29 +1,29 @@
 namespace Coordination.Sagas.Runs;
 
-/// <summary>How far a called run is undone.</summary>
+/// <summary>The compensation state of a child run.</summary>
 internal enum UndoStanding
 {
-    /// <summary>It has not ended: it is stopped, and undoes itself.</summary>
+    /// <summary>The run has not ended. It is being cancelled and compensates itself.</summary>
     Unfinished,
 
-    /// <summary>What it has done stands.</summary>
+    /// <summary>Its work is done and not compensated.</summary>
     Done,
 
-    /// <summary>It undoes itself, and what was done before it waits for that.</summary>
+    /// <summary>It is compensating, and the compensation of earlier work waits for it.</summary>
     Undoing,
 
-    /// <summary>Something cannot be undone yet and is tried on. Nobody waits for it.</summary>
+    /// <summary>A compensation is being retried in the background. Other compensations do not wait for it.</summary>
     TriedOn,
 
-    /// <summary>What a part of it has done outside is not known.</summary>
+    /// <summary>The outcome of one of its effects is unknown.</summary>
     InDoubt,
 
-    /// <summary>Undoing it has failed for good: a person sees to the rest.</summary>
+    /// <summary>Its compensation failed permanently and needs an operator.</summary>
     Left,
     Undone,
 }
 
-/// <summary>Whether there is a way back from where a run stands.</summary>
+/// <summary>A run's position relative to its pivot, which determines whether it can be compensated.</summary>
 internal enum PivotStanding
 {
     Ahead,
@@ -31,13 +31,13 @@ internal enum PivotStanding
     Passed,
 }
 
-/// <summary>A run that a step has called, as its row says it.</summary>
-/// <param name="RunId">The called run.</param>
-/// <param name="StepId">The step that called it.</param>
+/// <summary>A child run as read from its row.</summary>
+/// <param name="RunId">The child run.</param>
+/// <param name="StepId">The parent step.</param>
 /// <param name="EndedAt">When it ended; null: it has not.</param>
-/// <param name="Standing">How far it is undone.</param>
-/// <param name="Pivot">Of the run and of all that it has called.</param>
-/// <param name="HistoryCount">Entries of its history.</param>
+/// <param name="Standing">Its compensation state.</param>
+/// <param name="Pivot">The furthest pivot state of the run and its descendants.</param>
+/// <param name="HistoryCount">The number of entries in its history.</param>
 internal sealed record CalledRun(
     Guid RunId,
     string StepId,
@@ -47,7 +47,7 @@ internal sealed record CalledRun(
     int HistoryCount
 );
 
-/// <summary>A called run that is undone with the one that called it, as that one saw it last.</summary>
+/// <summary>The parent's last known state of a child run that is compensated with it.</summary>
 internal sealed record CalledState
 {
     public required Guid RunId { get; init; }
@@ -57,10 +57,10 @@ internal sealed record CalledState
     public PivotStanding Pivot { get; init; }
     public int HistoryCount { get; init; }
 
-    /// <summary>It had completed, and was asked to undo itself.</summary>
+    /// <summary>Whether the child had completed and was asked to compensate.</summary>
     public bool? IsAsked { get; init; }
 
-    /// <summary>What was done before it waits for it.</summary>
+    /// <summary>Whether the compensation of earlier work must wait for this child.</summary>
     public bool HoldsOthers() => Standing is UndoStanding.Unfinished or UndoStanding.Undoing;
 
     public static CalledState Of(CalledRun found) =>
@@ -74,7 +74,7 @@ internal sealed record CalledState
             HistoryCount = found.HistoryCount,
         };
 
-    /// <summary>A run that has not heard yet that it is to undo itself still says how it stood before.</summary>
+    /// <summary>Merges the child's row. A child that has not yet received the compensation request still reports its old state, which is ignored.</summary>
     public CalledState After(CalledRun found) =>
         found.HistoryCount == HistoryCount || (Standing == UndoStanding.Undoing && found.Standing == UndoStanding.Done)
             ? this with

@@ -1,6 +1,6 @@
 namespace Coordination.Sagas.Runs;
 
-/// <summary>What a run's history tells, by the names that its view shows. A name is never changed.</summary>
+/// <summary>The event names of a run's history, as its view shows them. A name never changes.</summary>
 internal static class HistoryEvents
 {
     public const string Accepted = "accepted";
@@ -13,20 +13,20 @@ internal static class HistoryEvents
     public const string UndoRequested = "undo-requested";
     public const string UndoRefused = "undo-refused";
 
-    /// <summary>Nothing more is undone of a run that is over.</summary>
+    /// <summary>Compensation after the run's end has finished or was abandoned.</summary>
     public const string UndoEnded = "undo-ended";
 
-    /// <summary>A run that the step had called is asked to undo itself.</summary>
+    /// <summary>A child run of the step was asked to compensate.</summary>
     public const string CalledUndoing = "called-undoing";
     public const string CalledUndone = "called-undone";
 
-    /// <summary>Something of a called run is not undone: its own history says what.</summary>
+    /// <summary>A child run was not fully compensated. Its own history has the details.</summary>
     public const string CalledNotUndone = "called-not-undone";
 
-    /// <summary>A run that the step had called has passed its pivot: nothing is undone any more.</summary>
+    /// <summary>A child run of the step has passed its pivot, so nothing more is compensated.</summary>
     public const string CalledPastPivot = "called-past-pivot";
 
-    /// <summary>A person said what became of an effect of a run that is over.</summary>
+    /// <summary>An effect in doubt was resolved manually after the run ended.</summary>
     public const string DoubtSettled = "doubt-settled";
 
     /// <summary>A message came too late, and had no effect.</summary>
@@ -55,7 +55,7 @@ internal static class HistoryEvents
     public const string StepCompensating = "step-compensating";
     public const string StepCompensated = "step-compensated";
 
-    /// <summary>An attempt to undo a step failed, and another follows.</summary>
+    /// <summary>A compensation attempt failed, and another follows.</summary>
     public const string CompensationRetry = "compensation-retry";
     public const string CompensationFailed = "compensation-failed";
 }

@@ -14,7 +14,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
 
     public IReadOnlyCollection<string> Types => types;
 
-    /// <summary>Every agent type that the plan names, for steps, for undoing and for votes.</summary>
+    /// <summary>Returns every agent type that the plan names for steps, compensations and electorates.</summary>
     public static IEnumerable<string> Named(RunPlan plan) =>
         plan.Steps.SelectMany(step => (step.Electorate ?? []).Append(step.AgentType).Append(step.Compensation?.AgentType)).OfType<string>();
 
@@ -31,7 +31,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
             && (step.Compensation is not { } undo || (types.Contains(undo.AgentType) && !cannotUndo.Contains(undo.AgentType)))
         );
 
-    /// <summary>Compensations by agents that undo nothing: what their steps do would stay when the run fails.</summary>
+    /// <summary>Reports compensations assigned to agents that cannot compensate. Their steps' effects would remain if the run failed.</summary>
     public IEnumerable<Problem> NotUndone(RunPlan plan)
     {
         for (var i = 0; i < plan.Steps.Count; i++)
@@ -48,12 +48,12 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
         }
     }
 
-    /// <summary>Steps whose contract no agent of their type has ever announced: they would wait for nobody.</summary>
+    /// <summary>Reports steps whose contract no agent of their type has ever announced. No worker would take them.</summary>
     public IEnumerable<Problem> Unspoken(RunPlan plan)
     {
         for (var i = 0; i < plan.Steps.Count; i++)
         {
-            // What this process' own agents speak shows with their announcement.
+            // Skip local agents: their contracts are known only after their announcement is handled.
             if (
                 plan.Steps[i] is not { Contract: { } contract, AgentType: { } type, Electorate: null }
                 || local.Contains(type, StringComparer.Ordinal)
@@ -74,7 +74,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
     }
 }
 
-/// <summary>What an agent type has said of itself.</summary>
+/// <summary>What an agent type has announced.</summary>
 /// <param name="Type">Its name.</param>
 /// <param name="Contract">One of its contracts; null: it named none.</param>
 /// <param name="CannotUndo">None of its instances compensates.</param>

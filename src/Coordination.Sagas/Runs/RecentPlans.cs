@@ -4,8 +4,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// The plans of runs that have moved lately, as they were read: a plan never changes, and reading it for every message takes longer than the decision. A run
-/// has one of a fixed number of places and may lose it to another; a large plan is not kept.
+/// Caches the parsed plans of recently active runs: a plan never changes, and parsing it takes longer than deciding on a message. The cache is direct-mapped with a fixed
+/// size, so one run can evict another. Large plans are not cached.
 /// </summary>
 internal sealed class RecentPlans
 {
@@ -15,7 +15,7 @@ internal sealed class RecentPlans
 
     public static RunPlan Read(string text) => JsonSerializer.Deserialize(text, RunJson.Default.RunPlan)!;
 
-    /// <summary>The same as <see cref="Read"/>, whatever was kept before.</summary>
+    /// <summary>Returns the same plan as <see cref="Read"/>, from the cache if the text matches.</summary>
     public RunPlan Of(Guid runId, string text)
     {
         if (text.Length > LongestText)

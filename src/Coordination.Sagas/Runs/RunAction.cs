@@ -7,7 +7,7 @@ using Coordination.Sagas.Claims;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>What a decision wants done, in order, in the transaction that stores the new state.</summary>
+/// <summary>An action of a decision. Actions are executed in order, in the transaction that stores the new state.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RunAction
 {
@@ -27,28 +27,28 @@ public abstract record RunAction
         internal IReadOnlyDictionary<string, byte[]> Bodies { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
     }
 
-    /// <summary>Let voters decide; the run is told.</summary>
+    /// <summary>Open a ballot, which reports its decision to the run.</summary>
     public sealed record OpenBallot(Contracts.V1.OpenBallot Ballot) : RunAction;
 
-    /// <summary>Nobody waits for the decision any more.</summary>
+    /// <summary>Cancel a ballot whose decision is no longer needed.</summary>
     public sealed record CancelBallot(Guid BallotId, string RequestedBy) : RunAction;
 
-    /// <summary>Send one attempt to undo a step.</summary>
+    /// <summary>Send one attempt to compensate a step.</summary>
     public sealed record Compensate(string StepId, int Attempt, TimeSpan Timeout) : RunAction;
 
-    /// <summary>Leave an order that was sent, <see cref="Dispatch"/> or <see cref="Compensate"/>, for any worker of its type.</summary>
+    /// <summary>Store a command that was already sent, <see cref="Dispatch"/> or <see cref="Compensate"/>, as an open claim for any worker of its type.</summary>
     internal sealed record Leave(RunAction Order) : RunAction;
 
     /// <summary>Tell the workers of an agent type to stop an attempt.</summary>
     public sealed record CancelStep(string StepId, int Attempt, string AgentType, bool Force) : RunAction;
 
-    /// <summary>Stop the unfinished runs that steps of this one have asked for.</summary>
-    /// <param name="StepId">Only those that this step has called; null: of all steps.</param>
-    /// <param name="Called">Only those that a step waits for: the others go on by themselves.</param>
+    /// <summary>Cancel the unfinished child runs.</summary>
+    /// <param name="StepId">Only the children of this step; null means those of all steps.</param>
+    /// <param name="Called">Only the children that a step awaits. The others continue independently.</param>
     /// <param name="Force">Without waiting for their agents.</param>
     internal sealed record StopChildren(string? StepId, bool Called, bool Force) : RunAction;
 
-    /// <summary>Ask a run that a step has called, and that is over, to undo itself; this one is told.</summary>
+    /// <summary>Ask an ended child run to compensate. The child notifies this run of the result.</summary>
     internal sealed record UndoCalled(Guid RunId, string StepId) : RunAction;
 
     public sealed record SetTimer(RunTimer Timer, TimeSpan Delay) : RunAction;
@@ -69,7 +69,7 @@ public abstract record RunAction
 /// <param name="Type">What happened, for example <c>step-completed</c>.</param>
 /// <param name="StepId">The step it happened to.</param>
 /// <param name="Attempt">The attempt it happened to.</param>
-/// <param name="Data">Particulars by name, never outputs or inputs.</param>
+/// <param name="Data">Named details; never inputs or outputs.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HistoryEntry(int Sequence, string Type, string? StepId, int? Attempt, IReadOnlyDictionary<string, string> Data);
 
@@ -83,10 +83,10 @@ public sealed record Decision
     /// <summary>Reason code when the message had no effect on the run.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>What was wrong with it, for a person.</summary>
+    /// <summary>A human-readable explanation of the refusal.</summary>
     public string? RefusalDetail { get; init; }
 
-    /// <summary>It depends on the runs that the steps have called, and the context had none: with them it may be another one.</summary>
+    /// <summary>Whether the decision depends on child runs that the context lacked. It may differ once they are loaded.</summary>
     internal bool AsksForCalled { get; init; }
 }
 
@@ -97,27 +97,27 @@ public sealed record Decision
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Limits)
 {
-    /// <summary>Where the attempt stands whose timer is due.</summary>
+    /// <summary>The state of the attempt whose timer fired.</summary>
     internal AttemptLook Look { get; init; }
 
-    /// <summary>The runs that its steps have called; null: nobody has looked.</summary>
+    /// <summary>The child runs; null if they were not loaded.</summary>
     internal IReadOnlyList<CalledRun>? Called { get; init; }
 
-    /// <summary>The run that has called this one is being undone, and wants it undone, too.</summary>
+    /// <summary>Whether the parent is compensating and has asked this run to compensate too.</summary>
     internal bool IsUndoneWithCaller { get; init; }
 
-    /// <summary>Contracts that agents of the type have announced whose worker could not read its input.</summary>
+    /// <summary>The announced contracts of the agent type whose worker could not read the input.</summary>
     internal IReadOnlyCollection<string> Contracts { get; init; } = [];
 
-    /// <summary>How long the run has stood still since its clock was last set, and until when that is reckoned; null when it has not.</summary>
+    /// <summary>The run's pause since its clock was last adjusted; null if it was not paused.</summary>
     internal StoodStill? Stood { get; init; }
 
-    /// <summary>The run has no more time than that, whatever its plan says.</summary>
+    /// <summary>An upper bound on the run's deadline, regardless of its plan.</summary>
     internal DateTimeOffset? Latest { get; init; }
 
-    /// <summary>The timer that rings is not the run's own: that one is still to come.</summary>
+    /// <summary>Whether the timer message is not the run's own timer, which is still pending.</summary>
     internal bool IsNotDue { get; init; }
 
-    /// <summary>Attempts that this decision takes back before anybody has begun them.</summary>
+    /// <summary>Attempts that this decision withdraws before any worker has started them.</summary>
     internal IReadOnlySet<(string StepId, int Attempt)> Withdrawn { get; init; } = ImmutableHashSet<(string, int)>.Empty;
 }

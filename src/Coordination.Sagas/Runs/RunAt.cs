@@ -6,8 +6,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// The run after some entry of its history, retold from the entries alone: folding all of them gives what <see cref="RunRules"/> has made of it. Pure; what entries do
-/// not say (progress, doubt, the texts of questions) is not in it.
+/// The state of a run after a history entry, rebuilt from the entries alone. Folding all entries gives the state that <see cref="RunRules"/> produced. Pure. It omits
+/// what entries do not record: progress, the in-doubt flag and the texts of questions.
 /// </summary>
 internal sealed record RunAt
 {
@@ -16,23 +16,23 @@ internal sealed record RunAt
     public string? FailedStep { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>The request that stopped the run; null where it goes on, or ends early for another cause.</summary>
+    /// <summary>The request that cancelled the run; null if the run continues or ends early for another reason.</summary>
     public StopRequest? Cancel { get; init; }
 
-    /// <summary>The last request to undo the run after its end.</summary>
+    /// <summary>The last request to compensate the run after its end.</summary>
     public StopRequest? Undo { get; init; }
 
     /// <summary>In the plan's order.</summary>
     public required ImmutableArray<StepAt> Steps { get; init; }
 
-    /// <summary>The run is on its way to an early end.</summary>
+    /// <summary>Whether the run is ending early.</summary>
     private bool IsEnding { get; init; }
     private int Completed { get; init; }
     private IReadOnlyDictionary<string, IPlannedStep> Plan { get; init; } = new Dictionary<string, IPlannedStep>(StringComparer.Ordinal);
 
     public StepAt this[string stepId] => Steps.First(step => step.StepId == stepId);
 
-    /// <summary>Before the first entry.</summary>
+    /// <summary>Returns the state before the first entry.</summary>
     public static RunAt Start(IReadOnlyList<IPlannedStep> plan) =>
         new()
         {
@@ -41,7 +41,7 @@ internal sealed record RunAt
             Plan = plan.ToDictionary(step => step.StepId, StringComparer.Ordinal),
         };
 
-    /// <summary>After the entries up to one of them.</summary>
+    /// <summary>Returns the state after all entries up to the given sequence number.</summary>
     public static RunAt Of(IReadOnlyList<IPlannedStep> plan, IEnumerable<IHistoryEntry> history, int upTo = int.MaxValue) =>
         history.TakeWhile(entry => entry.Seq <= upTo).Aggregate(Start(plan), (run, entry) => run.After(entry));
 
@@ -160,7 +160,7 @@ internal sealed record RunAt
         };
     }
 
-    // A step that failed for good ends the run early, unless the plan can do without it or the run is beyond undoing.
+    // A permanent step failure ends the run early, unless the step is optional or the pivot has been passed.
     private RunAt Failed(IPlannedStep planned, (string? Reason, string? Detail, string? Incident) failure, IHistoryEntry entry)
     {
         var run = Step(planned.StepId, s => s.Fails(StepWords.Failed, failure) with { EndedAt = entry.At });
@@ -181,7 +181,7 @@ internal sealed record RunAt
         long.TryParse(text, CultureInfo.InvariantCulture, out var milliseconds) ? TimeSpan.FromMilliseconds(milliseconds) : TimeSpan.Zero;
 }
 
-/// <summary>What a retelling has to know of a step's plan.</summary>
+/// <summary>The part of a step's plan that is needed to rebuild its state from the history.</summary>
 internal interface IPlannedStep
 {
     string StepId { get; }

@@ -2,19 +2,19 @@ using Coordination.Sagas.Claims;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>How long a run has stood still, and until when that is reckoned.</summary>
-/// <param name="For">How long.</param>
-/// <param name="Until">Until when.</param>
-/// <param name="Rest">While it goes on no timer rings again before so long: there is nothing to do.</param>
+/// <summary>The duration of a run's pause, and the time up to which it is counted.</summary>
+/// <param name="For">The pause duration.</param>
+/// <param name="Until">The time up to which the pause is counted.</param>
+/// <param name="Rest">The minimum delay of rescheduled timers while the stop lasts, because they would have nothing to do.</param>
 internal sealed record StoodStill(TimeSpan For, DateTimeOffset Until, TimeSpan Rest);
 
-/// <summary>The time of a run that somebody has stopped: its deadline and everything it waits for move on by as long as it stands still.</summary>
+/// <summary>Adjusts the clock of a paused run: its deadline and all its waits are extended by the pause duration.</summary>
 internal static class RunClock
 {
-    /// <summary>While a stop is in force the run looks again after this time at the soonest. So much it has left at least when the stop is over.</summary>
+    /// <summary>The minimum timer delay while a stop is in force. The run also has at least this much time left when the stop ends.</summary>
     private static readonly TimeSpan Ahead = TimeSpan.FromMinutes(1);
 
-    /// <summary>The run as stops see it.</summary>
+    /// <summary>Describes the run for matching against stops.</summary>
     public static StoppableWork Of(RunState run, string tenant, Guid transactionId) =>
         new()
         {

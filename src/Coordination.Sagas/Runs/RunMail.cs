@@ -10,15 +10,15 @@ namespace Coordination.Sagas.Runs;
 /// <summary>Turns a decision's actions into messages and timers of the unit of work, each with its envelope.</summary>
 internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attempts attempts, OrderWindow window)
 {
-    // A refusal must itself fit into a message.
+    // Keeps the rejection itself within the message size limit.
     private const int MaxProblems = 200;
 
     /// <param name="work">The unit of work of the decision.</param>
     /// <param name="saga">The run's row.</param>
     /// <param name="run">The run after the decision.</param>
-    /// <param name="actions">What was decided.</param>
-    /// <param name="cause">The message it was decided about.</param>
-    /// <param name="without">Agent types without the library.</param>
+    /// <param name="actions">The actions of the decision.</param>
+    /// <param name="cause">The envelope of the message that caused the decision.</param>
+    /// <param name="without">The agent types with external workers, which do not use the library.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async ValueTask PostAsync(
         IUnitOfWork work,
@@ -133,7 +133,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             _ => false,
         };
 
-    /// <summary>The answer to an order that is not sent: an agent without the library would take a reference for what it stands for.</summary>
+    /// <summary>Creates the failure reply for a command that is not sent, because an external worker would mistake a body reference for the value.</summary>
     private static OutgoingMessage TooLarge(IStepMessage order, string agentType, Envelope envelope) =>
         ContractOutgoing.To(
             Wire.RunsEndpoint,
@@ -155,7 +155,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             Ordered = true,
         };
 
-    /// <summary>Stops a run that a step of this one has asked for.</summary>
+    /// <summary>Cancels a child run.</summary>
     public void StopChild(IUnitOfWork work, RunSaga saga, Envelope cause, Guid child, bool force) =>
         work.Send(
             ContractOutgoing.To(
@@ -178,7 +178,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             }
         );
 
-    /// <summary>Rings the run that has called this one: it looks how this one stands.</summary>
+    /// <summary>Fires the parent's timer for child runs, so that the parent checks this run's state.</summary>
     public void TellCaller(IUnitOfWork work, RunSaga saga, Envelope cause, Guid caller) =>
         work.Send(
             ContractOutgoing.To(
@@ -243,7 +243,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             )
         );
 
-    /// <summary>The same message to runs, later, and still from whoever sent it.</summary>
+    /// <summary>Redelivers a message to the run endpoint after a delay, on behalf of its original sender.</summary>
     public void Again(IUnitOfWork work, Envelope cause, Team? team, object message, TimeSpan delay) =>
         work.Send(
             Team.SentBy(team?.Login, ContractOutgoing.To(Wire.RunsEndpoint, message, envelopes.CausedBy(cause))) with
@@ -252,7 +252,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             }
         );
 
-    /// <summary>A submission whose turn has not come. It keeps the time at which it was sent, and what had caused it.</summary>
+    /// <summary>Defers a submission. It keeps its original send time and causation id.</summary>
     public void Later(IUnitOfWork work, Envelope cause, Team? team, SubmitRun submission, TimeSpan delay) =>
         work.Send(
             Team.SentBy(
@@ -315,7 +315,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         }
         var undo = (RunAction.Compensate)order;
         var compensate = Undo(run, undo);
-        // Later than that the run has ended without it.
+        // After this deadline the run no longer waits for the compensation.
         return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
     }
 
@@ -353,7 +353,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         };
     }
 
-    // Whoever undoes a step without words of its own is told what the step was told.
+    // A compensation without its own input receives the step's input.
     private static JsonElement OwnInput(RunState run, PlanStep step)
     {
         var outputs = run.Steps.Where(s => s.Output is not null).ToDictionary(s => s.Id, s => s.Output!.Value, StringComparer.Ordinal);
@@ -378,7 +378,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             StepId = set.Timer.StepId,
             Attempt = set.Timer.Attempt,
         };
-        // Hops limit the way through agents; a run's own clock must tick whatever is left of them.
+        // The hop limit bounds chains through agents. A run's timers must fire however few hops are left.
         var envelope = Of(saga, cause) with
         {
             HopsLeft = Envelope.DefaultHops,
@@ -401,7 +401,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             Deadline = deadline,
         };
 
-    /// <summary>Caused by the message in hand, with the identity, tenant and hops of the run's submission.</summary>
+    /// <summary>Creates an envelope that is caused by the current message, with the transaction id, tenant and hops of the run's submission.</summary>
     private Envelope Of(RunSaga saga, Envelope cause) =>
         envelopes.CausedBy(
             cause with
@@ -416,7 +416,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             }
         );
 
-    // At least one: zero would be refused as no time at all.
+    // At least 1 ms, because a timeout of zero would be rejected.
     private static long Milliseconds(TimeSpan time) => Math.Max(1, (long)Math.Ceiling(time.TotalMilliseconds));
 
     private static readonly JsonElement EmptyObject = JsonSerializer.Deserialize<JsonElement>("{}");

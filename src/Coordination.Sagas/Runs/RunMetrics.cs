@@ -3,7 +3,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Counters of the runs this process moves, meter <c>Coordination</c>.</summary>
+/// <summary>Metrics of the runs that this process handles, on the meter <c>Coordination</c>.</summary>
 internal sealed class RunMetrics : IDisposable
 {
     private readonly Meter meter = new(PersistenceMetrics.Name);

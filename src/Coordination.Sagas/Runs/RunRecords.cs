@@ -21,16 +21,15 @@ public sealed class RunJoinRecord
     public DateTimeOffset At { get; set; }
 }
 
-/// <summary>The place in its tree of a run that a step of another one has asked for.</summary>
+/// <summary>The position of a child run in its tree.</summary>
 internal sealed class RunChildRecord
 {
     public Guid RunId { get; set; }
     public Guid ParentRunId { get; set; }
 
-    /// <summary>The run at the top.</summary>
     public Guid RootRunId { get; set; }
 
-    /// <summary>Levels below that run, from 1.</summary>
+    /// <summary>Levels below the root run, from 1.</summary>
     public int Depth { get; set; }
 }
 
@@ -47,7 +46,7 @@ public sealed class RunRejectionRecord
     /// <summary>Every problem, as a JSON array.</summary>
     public required string Problems { get; set; }
 
-    /// <summary>The team that asked, between two line ends; null where none did.</summary>
+    /// <summary>The submitting team's login between two newlines; null if no team submitted it.</summary>
     public string? WatchedBy { get; set; }
 }
 
@@ -62,13 +61,13 @@ public sealed class RunHistoryRecord
     public string? StepId { get; set; }
     public int? Attempt { get; set; }
 
-    /// <summary>The message that made it happen.</summary>
+    /// <summary>The message that caused the entry.</summary>
     public Guid MessageId { get; set; }
 
-    /// <summary>What had caused that message.</summary>
+    /// <summary>The causation id of that message.</summary>
     public Guid? CausationId { get; set; }
 
-    /// <summary>Particulars as a JSON object of texts.</summary>
+    /// <summary>The details, as a JSON object of strings.</summary>
     public string? Data { get; set; }
 }
 
@@ -79,21 +78,21 @@ public sealed class AgentTypeRecord
     public required string AgentType { get; set; }
     public DateTimeOffset FirstSeenAt { get; set; }
 
-    /// <summary>Whether its workers take orders by claims.</summary>
+    /// <summary>Whether its workers claim their commands.</summary>
     public bool Claims { get; set; }
 
-    /// <summary>Who answers for it; null: nobody has said so.</summary>
+    /// <summary>The owner that is responsible for it; null if none was announced.</summary>
     public string? Owner { get; set; }
     public string? Contact { get; set; }
     public string? Purpose { get; set; }
 
-    /// <summary>What it may do outside: a JSON object of tools' names and their classes.</summary>
+    /// <summary>Its tools, as a JSON object that maps tool names to effect classes.</summary>
     public string? Tools { get; set; }
 
-    /// <summary>Levels below the first run of a tree on which its steps may call runs; null: as the host has it.</summary>
+    /// <summary>The depth below the root run to which its steps may start child runs; null means the host's limit.</summary>
     public int? CallDepth { get; set; }
 
-    /// <summary>Runs below the first one of a tree up to which its steps may call more; null: as the host has it.</summary>
+    /// <summary>The number of runs below the root run up to which its steps may start child runs; null means the host's limit.</summary>
     public int? CalledRuns { get; set; }
 }
 
@@ -104,17 +103,17 @@ internal sealed class AgentContractRecord
     public required string Contract { get; set; }
 }
 
-/// <summary>An order to an agent without the library that has no answer yet.</summary>
+/// <summary>A command to an external worker that has no reply yet.</summary>
 internal sealed class AgentOrderRecord
 {
-    /// <summary>Of the message, while it waits.</summary>
+    /// <summary>The token of the delayed message while the command is held.</summary>
     public Guid Token { get; set; }
     public required string AgentType { get; set; }
 
-    /// <summary>What the agent has for it, from its sending.</summary>
+    /// <summary>The agent's timeout, counted from when the command is sent.</summary>
     public long TimeMs { get; set; }
 
-    /// <summary>Null while it waits for room.</summary>
+    /// <summary>Null while the command waits for capacity in the window.</summary>
     public DateTimeOffset? SentAt { get; set; }
     public DateTimeOffset CreatedAt { get; set; }
 }

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// Removes runs that ended long ago, each with its history, what is stored beside its messages and the submissions that joined it in one transaction, and old refusals. A run
-/// that has not ended stays with all it has, however old. Where there are teams it removes old effects and journals, too, which their workers may not. A few runs per transaction
-/// with a rest between them; any number of processes may do it.
+/// Deletes runs past their retention period, each in one transaction with its history, stored bodies and joined submissions. It also deletes old rejections. An
+/// unfinished run is never deleted. If teams exist, it deletes old effects and journals too, because their workers may not. It works in small batches with pauses between
+/// them, and any number of processes can run it.
 /// </summary>
 internal sealed partial class RunRetention(
     IUnitOfWorkFactory units,
@@ -23,7 +23,7 @@ internal sealed partial class RunRetention(
     private readonly SqlDialect sql = units.Dialect;
     private readonly OldJournals journals = new(units);
 
-    /// <summary>How long large inputs wait for a submission that is not seen anywhere: it may be on its way through a broker.</summary>
+    /// <summary>How long large inputs without a known submission are kept. The submission may still be in a broker.</summary>
     private static readonly TimeSpan KeepLost = TimeSpan.FromDays(7);
 
     private StatementParameter Keep => ("keep", -(long)options.KeepEnded.TotalMilliseconds, ColumnKind.Int64);
@@ -32,7 +32,7 @@ internal sealed partial class RunRetention(
 
     private string Before => $"(SELECT {sql.NowPlus("@keep")})";
 
-    /// <summary>Removes all that is past its time; returns the number of runs.</summary>
+    /// <summary>Deletes everything that is past its retention period. Returns the number of runs.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken)
     {
         long removed = 0;
@@ -76,7 +76,7 @@ internal sealed partial class RunRetention(
             }
             catch (Exception error) when (error is not OperationCanceledException)
             {
-                // The database is away or busy: the runs are there at the next turn too.
+                // The database is unavailable or busy. The next sweep tries again.
                 LogFailed(error);
             }
         }
@@ -85,10 +85,10 @@ internal sealed partial class RunRetention(
     private async Task<int> RemoveRunsAsync(CancellationToken cancellationToken)
     {
         await using var work = units.Create();
-        // The one index besides the key is on the time of acceptance, which is before the end.
+        // Filter on the acceptance time too: it precedes the end and has the only secondary index.
         var ended = await work.QueryAsync(
             new Statement(
-                // A step that goes on asks again how the runs ended that it has called.
+                // Keep the children of an unfinished run, because a resumed step reads their results again.
                 $"SELECT run_id FROM {sql.Table("run")} r WHERE accepted_at < {Before} AND ended_at < {Before} AND NOT EXISTS (SELECT 1 FROM {sql.Table(
                     "run"
                 )} p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL) ORDER BY accepted_at LIMIT @limit "
@@ -104,7 +104,7 @@ internal sealed partial class RunRetention(
             return 0;
         }
 
-        // The history refuses to go before its run has ended, so the run goes last.
+        // History can be deleted only while its run's row shows that the run has ended, so delete the run last.
         StatementParameter runs = ("runs", ended.ToArray(), ColumnKind.Uuid);
         foreach (
             var (table, column) in new[]
@@ -135,7 +135,7 @@ internal sealed partial class RunRetention(
             cancellationToken
         );
 
-    /// <summary>Large values whose run was never submitted, or was refused, or is gone.</summary>
+    /// <summary>Deletes stored bodies whose run was never submitted, was rejected or no longer exists.</summary>
     private Task<int> RemoveLostAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(

@@ -5,16 +5,16 @@ using Coordination.Contracts.V1;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// What a run does next: the whole life of a run as pure functions. No clock, no randomness, no I/O; the same state, message and context
+/// Implements the whole lifecycle of a run as pure functions. No clock, no randomness, no I/O; the same state, message and context
 /// always give the same decision.
 /// <list type="number">
-/// <item>A step is sent to its agent type as soon as all its dependencies are done; independent steps run side by side.</item>
-/// <item>A step asked of several agents is done when all of them say the same; where they differ, or where a step needs a decision first, voters decide.</item>
-/// <item>A failed attempt is tried again after a random pause (full jitter) as its policy allows. An optional step that fails for good only takes
-/// its dependents with it.</item>
-/// <item>When any other step fails for good before the pivot is done, or the run is cancelled or its deadline passes, running steps are stopped;
-/// then the completed steps that can be undone are undone one at a time, the last completed first. After each the runs are undone that it had called.</item>
-/// <item>Once the pivot is done, or a called run has passed its own, nothing is undone: transient failures are tried again until the deadline, a permanent one leaves
+/// <item>A step is sent to its agent type as soon as all its dependencies are done; independent steps run in parallel.</item>
+/// <item>A step with several agents is done when their outputs agree. If they differ, or if a step needs a decision first, voters decide.</item>
+/// <item>A failed attempt is retried with backoff (full jitter) as its policy allows. If an optional step fails permanently, only
+/// its dependents are skipped.</item>
+/// <item>When any other step fails permanently before the pivot is done, or the run is cancelled or its deadline passes, running steps are stopped;
+/// then the completed steps that have a compensation are compensated one at a time, in reverse order, each followed by its child runs.</item>
+/// <item>Once the pivot is done, or a child run has passed its own, nothing is compensated: transient failures are retried until the deadline, a permanent one leaves
 /// the run partial.</item>
 /// <item>Whatever happens, one terminal event is published, at the latest <see cref="RunLimits.ExpiredWindow"/> after the deadline.</item>
 /// </list>
@@ -49,8 +49,7 @@ public static class RunRules
     }
 
     /// <summary>
-    /// Takes any message of a run, at any time and in any order. One that comes too late or does not fit leaves the run as it is and is named in
-    /// <see cref="Decision.Refusal"/>.
+    /// Handles any message of a run, at any time and in any order. A stale or invalid message leaves the run unchanged and is reported in <see cref="Decision.Refusal"/>.
     /// </summary>
     public static Decision Decide(RunState state, IRunMessage message, RunContext context)
     {

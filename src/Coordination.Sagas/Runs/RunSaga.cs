@@ -6,7 +6,7 @@ using MassTransit;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>A run's row. Everything but the saga's own bookkeeping is <see cref="RunState"/>, taken apart and put together here.</summary>
+/// <summary>A run's row. Apart from the saga's bookkeeping it holds a <see cref="RunState"/>, which this class maps to and from columns.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunSaga : SagaStateMachineInstance
 {
@@ -25,10 +25,10 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The plan as JSON.</summary>
     public string Plan { get; set; } = "";
 
-    /// <summary>Where the steps stand, as JSON. Only texts this program wrote itself or took from short text members: views read it.</summary>
+    /// <summary>The step states as JSON. Views read it, so it holds only text that this program wrote or took from short text members.</summary>
     public string Steps { get; set; } = "";
 
-    /// <summary>What agents and persons gave: outputs, answers, the open question. JSON of any kind, read by nobody but the saga.</summary>
+    /// <summary>Content from agents and people: outputs, answers and open questions. It is arbitrary JSON, so it is stored apart from the step states.</summary>
     public string? Content { get; set; }
 
     public DateTimeOffset AcceptedAt { get; set; }
@@ -41,16 +41,16 @@ public sealed class RunSaga : SagaStateMachineInstance
     public string? Ending { get; set; }
     public int HistoryCount { get; set; }
 
-    /// <summary>Steps that were undone, in the order of their undoing, as a JSON array.</summary>
+    /// <summary>The compensated steps in the order of compensation, as a JSON array.</summary>
     public string Compensated { get; set; } = "[]";
 
-    /// <summary>Steps that should have been undone and are not, as a JSON array; null where there are none, or the run has not ended.</summary>
+    /// <summary>The steps that still need compensation, as a JSON array; null if there are none or the run has not ended.</summary>
     public string? NotCompensated { get; set; }
 
     /// <summary>What the terminal event carried as outputs, as a JSON object.</summary>
     public string? Outputs { get; set; }
 
-    /// <summary>Of the submission; the same on every message of the run.</summary>
+    /// <summary>The submission's transaction id, which every message of the run carries.</summary>
     public Guid TransactionId { get; set; }
 
     /// <summary>Hops the submission had left.</summary>
@@ -59,17 +59,17 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>W3C trace parent of the submission.</summary>
     public string? TraceParent { get; set; }
 
-    /// <summary>The run whose step asked for this one; null where no step did.</summary>
+    /// <summary>The parent run; null if no step submitted this run.</summary>
     public Guid? ParentRunId { get; set; }
     public string? ParentStepId { get; set; }
 
-    /// <summary>The name that step has given it; set when the step waits for its end.</summary>
+    /// <summary>The name that the parent step gave this run. It is set only if the step awaits the run.</summary>
     public string? ParentCall { get; set; }
 
-    /// <summary>Until when the time is reckoned that it has stood still; null where nobody has stopped it.</summary>
+    /// <summary>The time up to which pauses are accounted for; null if the run was never paused.</summary>
     public DateTimeOffset? StoodUntil { get; set; }
 
-    /// <summary>Teams that have submitted it or a run above it, each between two line ends; null where none has.</summary>
+    /// <summary>The logins of the teams that submitted this run or an ancestor, each between two newlines; null if there are none.</summary>
     public string? WatchedBy { get; set; }
 
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
@@ -126,7 +126,7 @@ public sealed class RunSaga : SagaStateMachineInstance
     }
 }
 
-/// <summary>What a step was given and gave.</summary>
+/// <summary>A step's output, answers and open question.</summary>
 internal sealed record StepContent
 {
     public JsonElement? Output { get; init; }

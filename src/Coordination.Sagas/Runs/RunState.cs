@@ -6,22 +6,22 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Where a run stands.</summary>
+/// <summary>The status of a run.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RunStatus
 {
     Running,
 
-    /// <summary>Asked to stop: running steps are given time to do so.</summary>
+    /// <summary>Cancellation was requested. Running steps get a grace period to stop.</summary>
     Cancelling,
 
-    /// <summary>Failed, expired or stopped: running steps are stopped, then completed ones are undone, last first.</summary>
+    /// <summary>Failed, expired or cancelled. Running steps are stopped, then completed steps are compensated in reverse order.</summary>
     Compensating,
 
     /// <summary>Terminal: every step is done.</summary>
     Completed,
 
-    /// <summary>Terminal: some steps are done for good, some are missing.</summary>
+    /// <summary>Terminal: some steps are done and will not be compensated, and others are missing.</summary>
     Partial,
 
     /// <summary>Terminal.</summary>
@@ -34,14 +34,14 @@ public enum RunStatus
     Expired,
 }
 
-/// <summary>Where a step stands.</summary>
+/// <summary>The status of a step.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepStatus
 {
     /// <summary>Waits for its dependencies.</summary>
     Pending,
 
-    /// <summary>Waits for a worker's answer.</summary>
+    /// <summary>Waits for a worker's result.</summary>
     Dispatched,
 
     /// <summary>Failed and waits for its next attempt.</summary>
@@ -55,22 +55,22 @@ public enum StepStatus
     Done,
     Failed,
 
-    /// <summary>Never started, because something before it is missing or the run ended.</summary>
+    /// <summary>Never started, because a dependency did not complete or the run ended.</summary>
     Skipped,
 
     /// <summary>Stopped.</summary>
     Cancelled,
 
-    /// <summary>Done, and waits for a worker to undo it.</summary>
+    /// <summary>Completed, and waits for a worker to compensate it.</summary>
     Compensating,
 
-    /// <summary>Undoing failed and waits for its next attempt.</summary>
+    /// <summary>Its compensation failed and waits for the next attempt.</summary>
     CompensationWait,
     Compensated,
     CompensationFailed,
 }
 
-/// <summary>One run as its rules see it: a value, never changed in place.</summary>
+/// <summary>The immutable state of a run, on which its rules operate.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunState
 {
@@ -94,10 +94,10 @@ public sealed record RunState
     /// <summary>The step whose failure set <see cref="Reason"/>.</summary>
     public string? FailedStep { get; init; }
 
-    /// <summary>Set as soon as the run is on its way to an early end.</summary>
+    /// <summary>Set as soon as the run begins to end early.</summary>
     public RunEnding? Ending { get; init; }
 
-    /// <summary>Until when the time is reckoned that the run has stood still; null where nobody has stopped it.</summary>
+    /// <summary>The time up to which pauses are accounted for; null if the run was never paused.</summary>
     internal DateTimeOffset? StoodUntil { get; init; }
 
     /// <summary>Number of history entries so far.</summary>
@@ -106,25 +106,25 @@ public sealed record RunState
     [JsonIgnore]
     public bool IsTerminal => Status >= RunStatus.Completed;
 
-    /// <summary>Messages about its steps mean something: it is not over, or it is being undone after its end.</summary>
+    /// <summary>Whether step messages still have an effect: the run has not ended, or it is compensating after its end.</summary>
     [JsonIgnore]
     internal bool IsActive => !IsTerminal || Ending?.UndoUntil is not null;
 
-    /// <summary>The plan's pivot is done, or a called run has passed its own: nothing is undone any more.</summary>
+    /// <summary>Whether the plan's pivot is done or a child run has passed its own. If so, nothing is compensated.</summary>
     [JsonIgnore]
     public bool PivotPassed =>
         Steps.Any(s => s.CalledPastPivot is true) || Plan.Steps.Any(s => s.Pivot is true && this[s.Id].Status == StepStatus.Done);
 
-    /// <summary>Perhaps the point of no return is passed, perhaps not: undoing could be as wrong as going on. A person decides.</summary>
+    /// <summary>Whether the pivot's outcome is unknown. Compensating could be as wrong as continuing, so a person decides.</summary>
     [JsonIgnore]
     internal bool IsPivotInDoubt =>
         Plan.Steps.Any(s => s.Pivot is true && this[s.Id].InDoubt) || Called.Any(one => one.Pivot == PivotStanding.InDoubt);
 
-    /// <summary>Called runs that are undone with this one.</summary>
+    /// <summary>The child runs that are compensated with this run.</summary>
     [JsonIgnore]
     internal ImmutableArray<CalledState> Called => Ending?.Called ?? [];
 
-    /// <summary>Later than that nobody waits for an attempt to undo something.</summary>
+    /// <summary>Returns the time after which the run no longer waits for a compensation attempt.</summary>
     internal DateTimeOffset LatestUndo(RunLimits limits) => Ending?.UndoUntil ?? Ending?.WindowEndsAt ?? DeadlineAt + limits.ExpiredWindow;
 
     public StepState this[string id] => Find(id) ?? throw new KeyNotFoundException($"The plan has no step '{id}'.");
@@ -132,7 +132,7 @@ public sealed record RunState
     public StepState? Find(string id) => Steps.FirstOrDefault(s => s.Id == id);
 }
 
-/// <summary>How a run that does not run to its end is being ended.</summary>
+/// <summary>The state of a run that is ending early.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunEnding
 {
@@ -143,25 +143,25 @@ public sealed record RunEnding
     /// <summary>When steps that have not stopped by themselves are given up.</summary>
     public required DateTimeOffset StopBy { get; init; }
 
-    /// <summary>Set once the run's deadline has passed: when it ends in any case.</summary>
+    /// <summary>The hard end of the run. It is set once the deadline has passed.</summary>
     public DateTimeOffset? WindowEndsAt { get; init; }
 
-    /// <summary>Set while the run is undone after its end: when that is given up.</summary>
+    /// <summary>When compensation is abandoned. It is set while the run compensates after its end.</summary>
     public DateTimeOffset? UndoUntil { get; init; }
 
-    /// <summary>The runs its steps had called when the undoing began; null before it has looked for them.</summary>
+    /// <summary>The child runs that existed when compensation began; null until they are loaded.</summary>
     [JsonInclude]
     internal ImmutableArray<CalledState>? Called { get; init; }
 
-    /// <summary>When it looks after them at the latest; null while it waits for none.</summary>
+    /// <summary>When the run next polls its child runs at the latest; null while it waits for none.</summary>
     [JsonInclude]
     internal DateTimeOffset? LookAt { get; init; }
 
-    /// <summary>For the run that has called this one: how far it is undone. Null in runs of earlier releases.</summary>
+    /// <summary>This run's compensation state, which its parent reads. Null in runs of earlier releases.</summary>
     [JsonInclude]
     internal UndoStanding? Standing { get; init; }
 
-    /// <summary>For the run that has called this one; null: the pivot is ahead.</summary>
+    /// <summary>This run's pivot state, which its parent reads. Null if the pivot is still ahead.</summary>
     [JsonInclude]
     internal PivotStanding? Pivot { get; init; }
 }
@@ -172,7 +172,7 @@ public sealed record StepState
 {
     public required string Id { get; init; }
 
-    /// <summary>The agent type that carries it out.</summary>
+    /// <summary>The agent type that executes the step.</summary>
     public required string AgentType { get; init; }
     public StepStatus Status { get; init; }
 
@@ -191,24 +191,22 @@ public sealed record StepState
             _ => null,
         };
 
-    /// <summary>
-    /// Counts everything sent to a worker for this step, compensations included, so that the number names one attempt only. 0: never sent.
-    /// </summary>
+    /// <summary>Counts every command sent for this step, including compensations, so that the number identifies one attempt. It is 0 before the first dispatch.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>The contract it is asked under, where the plan names none and an agent of another one could not read the input.</summary>
+    /// <summary>The contract to dispatch under, if the plan names none and an agent with another contract could not read the input.</summary>
     public string? Contract { get; init; }
 
     /// <summary>Contracts whose agents could not read the input.</summary>
     public ImmutableArray<string>? Unread { get; init; }
 
-    /// <summary>Failed attempts of the work in hand: of the step, or, once it is being undone, of its compensation.</summary>
+    /// <summary>Failed attempts of the step or, once compensation has begun, of its compensation.</summary>
     public int Failures { get; init; }
 
     /// <summary>Questions asked so far.</summary>
     public int Questions { get; init; }
 
-    /// <summary>What the agent returned. Kept apart from the rest: content of agents may be anything.</summary>
+    /// <summary>The agent's output. It is stored apart from the step's state, because agents can return arbitrary content.</summary>
     [JsonIgnore]
     public JsonElement? Output { get; init; }
 
@@ -229,16 +227,16 @@ public sealed record StepState
     /// <summary>Ballots opened for it so far.</summary>
     public int Ballots { get; init; }
 
-    /// <summary>The last of them.</summary>
+    /// <summary>The id of the latest ballot.</summary>
     public Guid? BallotId { get; init; }
 
-    /// <summary>Identity of the request for that ballot: a decision of another request is none.</summary>
+    /// <summary>The hash of that ballot's opening request. A decision for a different request is ignored.</summary>
     public string? BallotHash { get; init; }
 
-    /// <summary>What allows it, where a ballot had to.</summary>
+    /// <summary>The ballot decision that authorized the step or chose its output, if any.</summary>
     public StepDecision? Decision { get; init; }
 
-    /// <summary>What its output lacks, in the agent's words; null when it lacks nothing.</summary>
+    /// <summary>What the agent reported as missing from its output; null if the output is complete.</summary>
     public ImmutableArray<string>? Missing { get; init; }
 
     /// <summary>Reason code of the last failure, or why it was skipped or stopped.</summary>
@@ -246,32 +244,32 @@ public sealed record StepState
     public string? Detail { get; init; }
     public string? IncidentId { get; init; }
 
-    /// <summary>An attempt ended without a usable answer of its worker: what it did outside is not known.</summary>
+    /// <summary>Whether an attempt ended without a usable result, so that its external effects are unknown.</summary>
     public bool InDoubt { get; init; }
 
     /// <summary>When it was first sent to a worker.</summary>
     public DateTimeOffset? StartedAt { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>When the wait it is in ends by itself.</summary>
+    /// <summary>When the current wait times out.</summary>
     public DateTimeOffset? WaitEndsAt { get; init; }
 
-    /// <summary>When the run looks after its request for a ballot; in runs of earlier releases also after an order.</summary>
+    /// <summary>When the run polls its ballot request. In runs of earlier releases it also applies to commands.</summary>
     public DateTimeOffset? LookAt { get; init; }
 
-    /// <summary>When the run looks after an order at the latest. Stays when the step has ended, until the run has looked.</summary>
+    /// <summary>When the run polls the current command at the latest. It stays set after the step ends, until the next poll.</summary>
     public DateTimeOffset? LookBy { get; init; }
 
-    /// <summary>When the attempt in hand was sent.</summary>
+    /// <summary>When the current attempt was sent.</summary>
     public DateTimeOffset? SentAt { get; init; }
 
-    /// <summary>How long its attempts were on their way to a worker and back, in milliseconds.</summary>
+    /// <summary>The time that its attempts spent in transit and in queues, in milliseconds.</summary>
     public long? WaitedMs { get; init; }
 
-    /// <summary>How long workers had them.</summary>
+    /// <summary>The time that its attempts spent in workers, in milliseconds.</summary>
     public long? WorkedMs { get; init; }
 
-    /// <summary>A run that it has called has passed its pivot, and with that this one has.</summary>
+    /// <summary>Whether a child run of this step has passed its pivot, which also counts as this run's pivot.</summary>
     [JsonInclude]
     internal bool? CalledPastPivot { get; init; }
 

@@ -7,8 +7,8 @@ using MassTransit;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// The run as MassTransit sees it: which messages reach which row. What they mean is decided by <see cref="RunRules"/> for every state alike, so
-/// the machine has no transitions of its own and no message is ever unexpected.
+/// The MassTransit state machine of a run. It only correlates messages with rows. <see cref="RunRules"/> handles them in every state, so the machine has no transitions
+/// of its own and no message is ever unexpected.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
@@ -53,7 +53,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
         );
     }
 
-    // One state for each RunStatus, of the same name; terminal ones are states too, because the row stays for those who ask.
+    // One state for each RunStatus, with the same name. Terminal statuses are states too, because the row is kept for queries.
     public State Running { get; private set; } = null!;
     public State Cancelling { get; private set; } = null!;
     public State Compensating { get; private set; } = null!;

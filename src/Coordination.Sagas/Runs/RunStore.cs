@@ -29,15 +29,15 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         $"INSERT INTO {sql.Table("run_rejection")} (message_id, run_id, tenant, at, reason, problems, watched_by) "
         + $"VALUES (@message, @run, @tenant, {sql.Now}, @reason, @problems, @watched_by)";
 
-    // Inputs may have such a text, too: the plan itself is read then.
+    // Only a prefilter: an input may contain the same text, so the plan is parsed after a match.
     private readonly string hasPivot = sql.Contains("r.plan", "'\"pivot\":true'");
     private readonly string append =
         $"INSERT INTO {sql.Table("run_history")} (run_id, seq, at, type, step_id, attempt, message_id, causation_id, data) "
         + $"VALUES (@run, @seq, {sql.Now}, @type, @step, @attempt, @message, @causation, @data)";
 
     /// <summary>
-    /// The agent types there are and their contracts. What was announced once stays known, so the tables are read only for a plan that names what this process has not
-    /// met yet: a read inside the unit of work would keep it out of the group commit.
+    /// Returns the known agent types and their contracts. Registrations are permanent, so the tables are read only if the plan names something that this process has not
+    /// cached. A read inside the unit of work would exclude it from the group commit.
     /// </summary>
     public async ValueTask<KnownAgents> KnownAgentsAsync(IUnitOfWork work, RunPlan plan, CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             row => new AnnouncedAgent(row.GetString(0), row.IsDBNull(1) ? null : row.GetString(1), row.GetBoolean(2)),
             cancellationToken
         );
-        // Agents of this very process are known before their announcement has been handled.
+        // Local agents are known even before their announcement is handled.
         return met = new KnownAgents(announced, [.. options.AgentTypes, .. localAgentTypes()]);
     }
 
@@ -67,7 +67,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             cancellationToken
         );
 
-    /// <summary>Whether a timer is still to come. One that is on its way is due at once, or again after the lease of whoever sends it.</summary>
+    /// <summary>Whether a timer is still pending. A timer that is being delivered is due now, or again after its sender's lease, and does not count.</summary>
     public async ValueTask<bool> IsPendingAsync(IUnitOfWork work, Guid token, CancellationToken cancellationToken) =>
         (
             await work.QueryAsync(
@@ -81,7 +81,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             )
         ).Count > 0;
 
-    /// <summary>The unfinished run of a requester and scope, and whether all it still does is to stop and to undo.</summary>
+    /// <summary>Returns the unfinished run of a requester and business scope, and whether it is only cancelling or compensating.</summary>
     public async ValueTask<(Guid RunId, bool IsEnding, string? WatchedBy)?> RunOfScopeAsync(
         IUnitOfWork work,
         string tenant,
@@ -107,7 +107,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             : null;
     }
 
-    /// <summary>The run that a submission names as its parent; null where there is none of this tenant. Nobody changes it before the unit of work has ended.</summary>
+    /// <summary>Reads the parent that a submission names and locks it until the unit of work ends. Returns null if this tenant has no such run.</summary>
     public async ValueTask<ParentRun?> ParentAsync(IUnitOfWork work, RunParent asked, string tenant, CancellationToken cancellationToken)
     {
         var (run, child) = (sql.Table("run"), sql.Table("run_child"));
@@ -152,8 +152,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     }
 
     /// <summary>
-    /// How far a tree's first plan and the type of the agent that calls let it grow. A plan that a step has written says nothing: it is the word of an agent, which could lift its
-    /// own limits.
+    /// Returns the child-run limits of the tree's root plan and of the calling agent type. A plan that a step submitted is ignored, because an agent could otherwise
+    /// raise its own limits.
     /// </summary>
     public async ValueTask<IEnumerable<CallLimits?>> CallLimitsAsync(
         IUnitOfWork work,
@@ -184,7 +184,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         return plans.Concat(types);
     }
 
-    /// <summary>Keeps a run's place in the tree.</summary>
+    /// <summary>Records a child run's position in its tree.</summary>
     public void Below(IUnitOfWork work, Guid runId, Guid parentId, ParentRun parent) =>
         work.Execute(
             new Statement(
@@ -196,7 +196,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             )
         );
 
-    /// <summary>Unfinished runs that steps of this one have asked for. From here to the end of the unit of work none begins.</summary>
+    /// <summary>Returns the unfinished child runs. It locks the parent, so no child starts until the unit of work ends.</summary>
     public async ValueTask<IReadOnlyList<Guid>> ChildrenAsync(
         IUnitOfWork work,
         Guid runId,
@@ -222,8 +222,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     }
 
     /// <summary>
-    /// The runs that steps of this one have called. Of those that they have called in their turn it is read whether the pivot is passed, as long as nothing has been
-    /// called to undo something. From here to the end of the unit of work none begins.
+    /// Returns the awaited child runs. Each child's pivot state includes its descendants, except below a run that is ending early, whose children may be part of a
+    /// compensation. It locks the parent, so no child starts until the unit of work ends.
     /// </summary>
     public async ValueTask<IReadOnlyList<CalledRun>> CalledAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
     {
@@ -262,7 +262,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         return [.. rows.Where(row => row.Called == row.Run.RunId).Select(row => row.Run with { Pivot = pivots[row.Called].Max() })];
     }
 
-    /// <summary>Whether the run that has called this one has asked it to undo itself. Its own row says so: the request could come from anybody.</summary>
+    /// <summary>Whether the parent has asked this run to compensate. It reads the parent's row, because any sender could have sent the request.</summary>
     public async ValueTask<bool> IsUndoneWithCallerAsync(
         IUnitOfWork work,
         Guid callerId,
@@ -280,14 +280,14 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             is [true];
 
     private async ValueTask LockAsync(IUnitOfWork work, StatementParameter run, CancellationToken cancellationToken) =>
-        // A statement of its own: what a child's beginning has committed while this one waited for the row is seen by the next one only.
+        // Lock in a separate statement: only the next statement sees a child that was committed while this one waited for the lock.
         await work.QueryAsync(
             new Statement($"SELECT 1 FROM {sql.Table("run")} WHERE run_id = @run {sql.ForUpdate}", run),
             row => 1,
             cancellationToken
         );
 
-    /// <summary>Two submissions at once: the later one fails on the key, is tried again and joins.</summary>
+    /// <summary>Reserves a business scope. Of two concurrent submissions, the later one violates the key, is retried and joins the first.</summary>
     public void TakeScope(IUnitOfWork work, string tenant, string requester, string scope, Guid runId) =>
         work.Execute(Scope(takeScope, tenant, requester, scope, runId));
 
@@ -310,7 +310,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             )
         );
 
-    /// <summary>A statement for each entry: those of one decision, and of all that are committed together, become one.</summary>
+    /// <summary>Adds one statement per entry. The statements of one decision, and of a whole group commit, are merged into one.</summary>
     public void Append(IUnitOfWork work, Guid runId, Envelope cause, IReadOnlyList<HistoryEntry> entries)
     {
         foreach (var entry in entries)

@@ -11,25 +11,25 @@ public enum RunTimerKind
     /// <summary>The run's deadline.</summary>
     Deadline,
 
-    /// <summary>The time after the deadline in which a run may still undo its work.</summary>
+    /// <summary>The end of the time in which a run may still compensate after its deadline or its end.</summary>
     Window,
 
     /// <summary>The time running steps may take to stop.</summary>
     Stop,
 
-    /// <summary>The look after one attempt, in runs that began before there was <see cref="Look"/>.</summary>
+    /// <summary>The poll of one attempt, in runs that began before <see cref="Look"/> existed.</summary>
     Timeout,
 
-    /// <summary>The pause before the next attempt.</summary>
+    /// <summary>The backoff before the next attempt.</summary>
     Retry,
 
     /// <summary>An open question's deadline.</summary>
     Question,
 
-    /// <summary>The next look after what the run has sent and has no answer of: one timer for all its steps.</summary>
+    /// <summary>The next poll of attempts without a result. One timer serves all steps of the run.</summary>
     Look,
 
-    /// <summary>The next look after called runs that are being undone. Each of them rings it when it is through.</summary>
+    /// <summary>The next poll of compensating child runs. Each child fires it early when it finishes.</summary>
     Called,
 }
 
@@ -37,7 +37,7 @@ public enum RunTimerKind
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RunTimer(RunTimerKind Kind, string? StepId = null, int Attempt = 0)
 {
-    /// <summary>The kind as it travels, for example <c>timeout</c>.</summary>
+    /// <summary>The kind's name in messages, for example <c>timeout</c>.</summary>
     public string KindName => RunJson.NameOf(Kind);
 
     internal static RunTimerKind? Parse(string kindName)
@@ -50,7 +50,7 @@ public readonly record struct RunTimer(RunTimerKind Kind, string? StepId = null,
         return null;
     }
 
-    /// <summary>The handle under which it is stored: derived, so that nothing must be remembered to cancel it.</summary>
+    /// <summary>Returns the key under which the timer is stored. It is derived, so cancelling the timer needs no stored state.</summary>
     public Guid Token(Guid runId)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{runId:N}/{KindName}/{StepId}/{Attempt}"));
@@ -59,8 +59,8 @@ public readonly record struct RunTimer(RunTimerKind Kind, string? StepId = null,
 }
 
 /// <summary>
-/// The timers a run has in a state. They follow from the state alone and the rules store only the difference between before and after,
-/// so no wait can be without an end (LCK-04) and none can be left behind.
+/// Derives a run's timers from its state alone. The rules store only the difference between the old and the new state, so every wait has a timeout (LCK-04) and no timer
+/// is left behind.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RunTimers
@@ -78,7 +78,7 @@ public static class RunTimers
             timers[new(RunTimerKind.Stop)] = ending.StopBy;
         if (state.Ending?.LookAt is { } lookAt)
             timers[new(RunTimerKind.Called)] = lookAt;
-        // A step keeps its time when it has ended: a quick run stores this timer once, and not for each step.
+        // An ended step keeps its poll time, so a fast run stores this timer once instead of once per step.
         if (state.Steps.Min(step => step.LookBy) is { } look)
             timers[new(RunTimerKind.Look)] = look;
         foreach (var step in state.Steps)
@@ -89,7 +89,7 @@ public static class RunTimers
         return timers;
     }
 
-    /// <summary>The step that <see cref="RunTimerKind.Look"/> rings for; null when it has ended meanwhile.</summary>
+    /// <summary>Returns the step that <see cref="RunTimerKind.Look"/> fires for; null if that step has ended meanwhile.</summary>
     internal static StepState? LookedAfter(RunState state) =>
         state.Steps.Where(step => step.LookBy is not null).MinBy(step => step.LookBy) is { } step && IsUnderWay(step) ? step : null;
 
@@ -107,8 +107,8 @@ public static class RunTimers
         };
 
     /// <summary>
-    /// What must be stored so that exactly the timers of <paramref name="after"/> are pending. <paramref name="fired"/> is over. Those that were there before rest for so long at
-    /// least.
+    /// Returns the actions that leave exactly the timers of <paramref name="after"/> pending. <paramref name="fired"/> is no longer pending. A timer that existed before
+    /// is rescheduled with at least the given minimum delay.
     /// </summary>
     internal static IEnumerable<RunAction> Changes(RunState? before, RunState after, RunTimer? fired, DateTimeOffset now, TimeSpan rest)
     {
@@ -116,7 +116,7 @@ public static class RunTimers
         var wanted = Of(after);
         foreach (var timer in old.Keys)
         {
-            // That of a timer that has fired may still be there: a broker brought it, which could have lost it.
+            // Clear a fired timer too: its row may still exist if a broker delivered it, because the broker could have lost it.
             if (!wanted.ContainsKey(timer))
                 yield return new RunAction.ClearTimer(timer);
         }

@@ -5,10 +5,10 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>Whether a run may begin below another one.</summary>
+/// <summary>Decides whether a child run may start.</summary>
 internal static class RunTree
 {
-    /// <summary>Why it may not; null when it may.</summary>
+    /// <summary>Returns the reason why the child run may not start, or null if it may.</summary>
     public static Problem? Refusal(SubmitRun submission, ParentRun parent, CallBound bound)
     {
         var asked = submission.Parent!;
@@ -47,17 +47,17 @@ internal static class RunTree
         };
 }
 
-/// <summary>How far the steps of a tree may call runs before a person is asked.</summary>
-/// <param name="Depth">Levels below the first run.</param>
-/// <param name="Runs">Runs below it.</param>
+/// <summary>The limits on the child runs that a tree's steps may start without approval.</summary>
+/// <param name="Depth">Levels below the root run.</param>
+/// <param name="Runs">Runs below the root run.</param>
 internal sealed record CallBound(int Depth, int Runs)
 {
-    /// <summary>As the host has it for every tree.</summary>
+    /// <summary>Returns the host's limits, which apply to every tree.</summary>
     public static CallBound Of(RunLimits limits) => new(limits.MaxDepth, limits.MaxDescendants);
 
     public bool IsReachedBy(ParentRun parent) => parent.Depth >= Depth || parent.Descendants >= Runs;
 
-    /// <summary>The larger of both, as far as the host lets itself be told.</summary>
+    /// <summary>Raises the limits to the requested ones, up to the host's ceilings.</summary>
     public CallBound Or(CallLimits? said, RunLimits limits) =>
         new(
             Math.Max(Depth, Math.Min(said?.Depth ?? 0, limits.DepthCeiling)),
@@ -65,7 +65,7 @@ internal sealed record CallBound(int Depth, int Runs)
         );
 }
 
-/// <summary>What a child has to know of the run that asks for it, read while nobody can change it.</summary>
+/// <summary>The parent's state that is needed to start a child run. It is read under a lock.</summary>
 internal sealed record ParentRun
 {
     public required RunStatus Status { get; init; }
@@ -74,25 +74,25 @@ internal sealed record ParentRun
     /// <summary>The run at the top of the tree.</summary>
     public required Guid Root { get; init; }
 
-    /// <summary>Its levels below that run.</summary>
+    /// <summary>The parent's depth below the root.</summary>
     public required int Depth { get; init; }
 
     /// <summary>Runs below the root.</summary>
     public required int Descendants { get; init; }
 
-    /// <summary>The step that asks is being carried out, or undone, or will be again: when it fails or puts a question in the middle of its calls, they are still wanted.</summary>
+    /// <summary>Whether the calling step is executing or compensating, or will again. Its child runs are still needed during a retry or a question.</summary>
     public required bool IsAtWork { get; init; }
 
-    /// <summary>A person has allowed the step more runs than are usual.</summary>
+    /// <summary>Whether a person has allowed the step to exceed the limits on child runs.</summary>
     public required bool MayCallMore { get; init; }
 
-    /// <summary>Who carries out that step; null when there is no such step.</summary>
+    /// <summary>The agent type of the calling step; null if there is no such step.</summary>
     public string? AgentType { get; init; }
 
-    /// <summary>Teams that may see the run, and so what is below it.</summary>
+    /// <summary>The teams that may see the run and therefore its descendants.</summary>
     public string? WatchedBy { get; init; }
 
-    /// <summary>What the parent's row says of the step that asks.</summary>
+    /// <summary>Reads the calling step's state from the parent's row.</summary>
     public static (bool IsAtWork, bool MayCallMore, string? AgentType) Of(string stepId, RunStatus status, string steps, string? content)
     {
         var step = JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(one => one.Id == stepId);

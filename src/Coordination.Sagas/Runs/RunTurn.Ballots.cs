@@ -8,17 +8,17 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-// Where voters decide: between different answers to one step, and whether a step may be done at all.
+// Ballots: voters choose between different outputs of one step, or decide whether a step may run at all.
 internal sealed partial class RunTurn
 {
     public bool IsVotedOn(RunBallotDecided decided) =>
         !run.IsTerminal
         && run.Find(decided.StepId) is { Status: StepStatus.BallotWait } step
         && step.BallotId == decided.BallotId
-        // Somebody else may have opened a ballot under this id; without an option there is nothing to gain by it.
+        // Another sender may have opened a ballot with this id. A decision without an option authorizes nothing, so it needs no hash check.
         && (decided.Option is null || decided.OpeningHash == step.BallotHash);
 
-    /// <summary>All whom a step was asked of have answered or given up: the same answer passes, different ones are voted on.</summary>
+    /// <summary>Compares the outputs once all agents of a step have finished. Equal outputs are accepted, and different ones go to a ballot.</summary>
     private void Compare(string id)
     {
         var step = plan[id];
@@ -60,7 +60,7 @@ internal sealed partial class RunTurn
         };
     }
 
-    /// <summary>The request for the ballot, or its decision, may be lost: asked again, the ballot says again what it has decided.</summary>
+    /// <summary>Resends the ballot request, because it or its decision may be lost. A decided ballot responds by repeating its decision.</summary>
     private void AskForBallotAgain(string id)
     {
         var (step, answers) = (At(id), AnswersTo(id));
@@ -153,7 +153,7 @@ internal sealed partial class RunTurn
         Advance();
     }
 
-    // A message takes 256 KB; the ballot asks its voters with a little more than it was asked with.
+    // A message may have 256 KB, and the ballot's requests to its voters are slightly larger than its opening request.
     private const int MostBallotBytes = 220 * 1024;
 
     private void OpenBallot(string id, OpenBallot ballot)
@@ -162,7 +162,7 @@ internal sealed partial class RunTurn
         var ballots = At(id).Ballots + 1;
         var ballotId = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{run.RunId:N}/{id}/ballot/{ballots}")).AsSpan(0, 16));
         var message = OfStep(ballot, id, ballotId);
-        // Voters are given what is in the message, and nothing else.
+        // Voters receive only the message, so they cannot resolve body references.
         if (ContractJson.Serialize(message).Length > MostBallotBytes || BodyReference.IsIn(message.Subject))
         {
             Fail(
@@ -191,7 +191,7 @@ internal sealed partial class RunTurn
         Record(HistoryEvents.BallotOpened, id, data: [("ballot", $"{ballotId}"), ("policy", ballot.Policy)]);
     }
 
-    /// <summary>A step has its output without an agent of its own.</summary>
+    /// <summary>Completes a step with the agreed output, without dispatching it to an agent.</summary>
     private void Settle(string id, JsonElement output, StepDecision? decision)
     {
         var position = 1 + run.Steps.Max(s => s.CompletedAs ?? 0);
@@ -218,7 +218,7 @@ internal sealed partial class RunTurn
 
     private bool IsAskedOfSeveral(string id) => plan[id] is var step && SeveralAgents.AreAsked(step);
 
-    /// <summary>Whether a step is one of the several ways one step was asked in; its failure alone is nothing missing.</summary>
+    /// <summary>Whether the step was generated for one of several agents. Its failure alone does not make the run partial.</summary>
     private bool IsOneOfSeveral(StepState step) =>
         plan.Values.Any(p => SeveralAgents.AreAsked(p) && (p.DependsOn?.Contains(step.Id, StringComparer.Ordinal) ?? false));
 }

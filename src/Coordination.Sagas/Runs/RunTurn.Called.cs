@@ -3,12 +3,12 @@ using Coordination.Contracts;
 
 namespace Coordination.Sagas.Runs;
 
-// The runs that steps have called are undone with the run that called them. One that has passed its pivot has passed it for that run, too.
+// Child runs are compensated with their parent. If a child has passed its pivot, the parent counts as past its pivot too.
 internal sealed partial class RunTurn
 {
     private bool asksForCalled;
 
-    /// <summary>Nothing is undone any more. What called runs have passed is asked when a step fails for good: those that succeed pay nothing for it.</summary>
+    /// <summary>Whether a pivot has been passed. Child runs are checked only when a step fails permanently, so successful runs need no query.</summary>
     private bool IsPivotPassed()
     {
         if (run.Ending is null && !run.PivotPassed)
@@ -34,7 +34,7 @@ internal sealed partial class RunTurn
     }
 
     /// <summary>
-    /// What has become of the called runs. Which they are is settled before the first step is undone: a run that is called in order to undo something stays.
+    /// Refreshes the states of the child runs. Their set is fixed before the first compensation, so a run that a compensation starts is not compensated.
     /// </summary>
     private void LookAtCalled()
     {
@@ -42,7 +42,7 @@ internal sealed partial class RunTurn
             return;
         if (run.Ending.Called is null && run.Steps.Any(HasBegunToBeUndone))
         {
-            // By an earlier release, which undid no called runs.
+            // An earlier release began this compensation, and it did not compensate child runs.
             KeepCalled([]);
             return;
         }
@@ -68,7 +68,7 @@ internal sealed partial class RunTurn
         RecordCalled(HistoryEvents.CalledUndoing, called);
     }
 
-    /// <summary>A person wants it tried again.</summary>
+    /// <summary>Resets children whose compensation failed, because an operator requested a retry.</summary>
     private void UndoCalledAgain() =>
         KeepCalled([.. run.Called.Select(one => one.Standing == UndoStanding.Left ? one with { Standing = UndoStanding.Done } : one)]);
 
@@ -86,7 +86,7 @@ internal sealed partial class RunTurn
     private void RecordCalled(string happened, CalledState called, string? reason = null) =>
         Record(happened, called.StepId, data: [("run", $"{called.RunId}"), ("reason", reason)]);
 
-    /// <summary>Leaves word for the run that has called this one, which reads it, and settles when this one looks after those that it has called.</summary>
+    /// <summary>Records the compensation and pivot state that the parent reads, and schedules the next poll of this run's children.</summary>
     private void TellCaller()
     {
         if (run.Ending is not { } ending)

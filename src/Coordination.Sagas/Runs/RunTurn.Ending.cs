@@ -4,7 +4,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Sagas.Runs;
 
-// The ways to an early end: stop what runs, undo what is done, say what became of it.
+// Ending early: stop the running steps, compensate the completed ones and report the outcome.
 internal sealed partial class RunTurn
 {
     public void StepCompensated(StepCompensated message)
@@ -38,7 +38,7 @@ internal sealed partial class RunTurn
         }
         if (IsRetryable(failureClass))
         {
-            // Put aside: the other steps do not wait for it, nor does the run's end.
+            // Retry in the background: neither the other compensations nor the run's end wait for this one.
             var pause = Milliseconds(retryAfterMs ?? 0) + UndoPause(failures - policy.MaxAttempts);
             Wait(id, StepStatus.CompensationWait, pause, failures, reason, detail, incidentId);
         }
@@ -57,11 +57,11 @@ internal sealed partial class RunTurn
 
     private RetryPolicy UndoPolicyOf(string id) => plan[id].Compensation!.Retry ?? context.Limits.DefaultRetry;
 
-    /// <summary>Undoing it has used up the attempts of its policy, and is tried on beside everything else.</summary>
+    /// <summary>Whether the step's compensation has exhausted its retry policy and is being retried in the background.</summary>
     private bool IsPutAside(StepState step) =>
         step.Status == StepStatus.CompensationWait && step.Failures >= UndoPolicyOf(step.Id).MaxAttempts;
 
-    /// <summary>One at a time: the next one waits for it.</summary>
+    /// <summary>Whether the step's compensation blocks the next one. Compensations run one at a time.</summary>
     private bool IsBeingUndone(StepState step) =>
         step.Status == StepStatus.Compensating || (step.Status == StepStatus.CompensationWait && !IsPutAside(step));
 
@@ -70,7 +70,7 @@ internal sealed partial class RunTurn
     private static readonly TimeSpan FirstUndoPause = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LastUndoPause = TimeSpan.FromMinutes(10);
 
-    /// <summary>Nothing is waited for any more, and this is why.</summary>
+    /// <summary>Ends the step's wait with a final status and a reason.</summary>
     private void Over(string id, StepStatus status, string reason, string? detail, string? incidentId) =>
         Update(
             id,
@@ -87,7 +87,7 @@ internal sealed partial class RunTurn
                 }
         );
 
-    /// <summary>A step failed for good.</summary>
+    /// <summary>Fails a step permanently.</summary>
     private void Fail(string id, string reason, string? detail, string? incidentId)
     {
         var endsRun = run.Ending is null && plan[id].Optional is not true && !IsPivotPassed();
@@ -104,7 +104,7 @@ internal sealed partial class RunTurn
             run = run with { Reason = reason, FailedStep = id };
     }
 
-    /// <summary>A step answered, in whatever way, after it was asked to stop.</summary>
+    /// <summary>Marks a step as cancelled, for example when it replies after a cancellation request.</summary>
     private void Stopped(string id, string reason, string? detail, string? incidentId)
     {
         Over(id, StepStatus.Cancelled, reason, detail, incidentId);
@@ -140,7 +140,7 @@ internal sealed partial class RunTurn
         End();
     }
 
-    /// <summary>The early end, with what is undone so far. The rest is tried on, and the terminal event names it.</summary>
+    /// <summary>Ends the run early. The terminal event lists the uncompensated steps, and their compensation continues afterwards.</summary>
     private void End()
     {
         LookAtCalled();
@@ -161,7 +161,7 @@ internal sealed partial class RunTurn
         ContinueEnding();
     }
 
-    /// <summary>With the pivot done the run has succeeded too far to be called failed.</summary>
+    /// <summary>The outcome so far. A failed run that has passed its pivot is partial.</summary>
     private RunStatus OutcomeSoFar =>
         run is { PivotPassed: true, Ending.Outcome: RunStatus.Failed } ? RunStatus.Partial : run.Ending!.Outcome;
 
@@ -171,7 +171,7 @@ internal sealed partial class RunTurn
 
     private void GiveUpUndoing()
     {
-        // An attempt to undo something that is on its way is not called back: late is better than never. Its answer is recorded as stale.
+        // A compensation attempt in flight is not cancelled, because late compensation is better than none. Its result is recorded as stale.
         foreach (var step in run.Steps.Where(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait))
         {
             Update(
@@ -206,7 +206,7 @@ internal sealed partial class RunTurn
                 StopBy = context.Now + grace,
             },
         };
-        // Who cancels stops the others, too.
+        // A cancellation request stops all child runs itself, including those that no step awaits.
         if (outcome != RunStatus.Cancelled)
             actions.Add(new RunAction.StopChildren(StepId: null, Called: true, Force: false));
         foreach (var step in run.Steps)
@@ -235,7 +235,7 @@ internal sealed partial class RunTurn
         }
     }
 
-    /// <summary>Gives up waiting for running steps: what they did is not known.</summary>
+    /// <summary>Stops waiting for running steps and marks those that have started as in doubt.</summary>
     private void ForceStop()
     {
         foreach (var step in run.Steps.Where(s => s.Status == StepStatus.Dispatched))
@@ -251,14 +251,14 @@ internal sealed partial class RunTurn
         }
     }
 
-    /// <summary>The next move of an early end: wait for what runs, else undo what was done last, else finish.</summary>
+    /// <summary>Continues an early end: waits for running steps, or else compensates the latest work, or else finishes.</summary>
     private void ContinueEnding()
     {
         if (run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingUndone(s)))
             return;
         var wasInDoubt = run.IsPivotInDoubt;
         LookAtCalled();
-        // Whether a called run passes its pivot is known when it has ended. Before that nothing is undone.
+        // Whether a child run passes its pivot is known only when it has ended. Compensate nothing before that.
         if (!run.PivotPassed && run.Called.Any(one => one.HoldsOthers()))
             return;
         if (run.IsTerminal)
@@ -293,7 +293,7 @@ internal sealed partial class RunTurn
     private void Compensate(string id)
     {
         var undo = plan[id].Compensation!;
-        // A message that cannot be made would undo this decision, and with it every later one: the run would never end.
+        // An oversized command would roll back this decision and every later one, so the run would never end.
         if (UndoBytes(id, undo) is var bytes && bytes > context.Limits.MaxCompensationBytes)
         {
             CompensationFailed(
@@ -337,14 +337,14 @@ internal sealed partial class RunTurn
 
     private bool IsToUndo(StepState step) => step.Status == StepStatus.Done && plan[step.Id].Compensation is not null;
 
-    /// <summary>What was done last comes first: of a step its own work, then the runs that it had called.</summary>
+    /// <summary>Returns the next work to compensate, the latest first. A step's own work comes before its child runs.</summary>
     private (StepState Step, CalledState? Called)? NextToUndo()
     {
         var called = run
             .Called.Where(one => one.Standing == UndoStanding.Done)
             .OrderByDescending(one => one.EndedAt)
             .ToLookup(one => one.StepId);
-        // A step that has not completed was at work last.
+        // A step that has not completed counts as the latest.
         var last = run
             .Steps.Where(s => IsToUndo(s) || called.Contains(s.Id))
             .OrderByDescending(s => s.CompletedAs ?? int.MaxValue)

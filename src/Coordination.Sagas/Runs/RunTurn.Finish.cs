@@ -4,7 +4,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-// The end: one terminal event that says what was done, what is missing and what was undone.
+// Finishing: one terminal event lists the completed, missing and compensated steps.
 internal sealed partial class RunTurn
 {
     private void Finish(RunStatus outcome)

@@ -8,10 +8,10 @@ using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
-// The way forward: sending steps, taking their answers, trying again.
+// Forward execution: dispatching steps, handling their results and retrying.
 internal sealed partial class RunTurn
 {
-    /// <summary>Sends what is ready, leaves out what can no longer run, and ends the run when nothing is left to wait for.</summary>
+    /// <summary>Dispatches ready steps, skips those that can no longer run, and ends the run when nothing is left to wait for.</summary>
     public void Advance()
     {
         if (run.Ending is not null)
@@ -90,7 +90,7 @@ internal sealed partial class RunTurn
 
     public void StepFailed(string id, string failureClass, string reason, string? detail, string? incidentId, long? retryAfterMs = null)
     {
-        // A worker that speaks of doubt has read the step's journal, and so has the next one: what it says counts.
+        // A worker reports an effect in doubt from the step's journal. The next worker reads the same journal, so its report replaces the earlier one.
         Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || (s.InDoubt && s.Reason != ReasonCode.InDoubt) });
         if (run.Ending is not null)
             Stopped(id, reason, detail, incidentId);
@@ -166,7 +166,7 @@ internal sealed partial class RunTurn
                     Answers = answers.SetItem(answer.QuestionId, answer.Answer),
                     StoredBytes = s.StoredBytes + added,
                     Question = null,
-                    // Whoever answers knows; a step that is in doubt all the same says so again.
+                    // The answer resolves the effect. If the step is still in doubt, its worker reports that again.
                     InDoubt = s.InDoubt && !IsDoubt(answer.QuestionId),
                 }
         );
@@ -179,8 +179,8 @@ internal sealed partial class RunTurn
         questionId.StartsWith(Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal);
 
     /// <summary>
-    /// No answer so far. Waiting for a worker is no failure, and a worker keeps the time of what it has taken: the run only looks after what may be lost, the order
-    /// or the answer. Where nobody claims orders it has to reckon with a time of its own.
+    /// Polls an attempt without a result. Waiting for a worker is not a failure, and a worker enforces the timeout of what it claims, so the run checks only for a lost
+    /// command or result. For external workers, which do not claim commands, the run enforces the timeout itself.
     /// </summary>
     private void TimedOut(StepState step)
     {
@@ -224,7 +224,7 @@ internal sealed partial class RunTurn
         }
     }
 
-    /// <summary>One attempt at a time: the timer rings at once for the next that is due.</summary>
+    /// <summary>Polls one attempt. If another is due, the timer fires again immediately.</summary>
     private void LookAfterFirst()
     {
         var first = RunTimers.LookedAfter(run);
@@ -240,7 +240,7 @@ internal sealed partial class RunTurn
     private void LookAgain(StepState step, DateTimeOffset at) =>
         Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = at });
 
-    /// <summary>Nothing has failed, so the next attempt goes on from the journal whatever the retry policy says; but not for ever.</summary>
+    /// <summary>Handles a lost result. The step did not fail, so it resumes from its journal regardless of the retry policy, a limited number of times.</summary>
     private void AnswerLost(StepState step, bool compensating)
     {
         if (context.Look.Parked is { } parked)
@@ -319,7 +319,7 @@ internal sealed partial class RunTurn
         return new RunAction.Dispatch(step.Id, step.Attempt, light, TimeLeft(step.Id), step.Answers, step.Decision) { Bodies = bodies };
     }
 
-    /// <summary>Outputs that are small one by one may be too much for a message together: the largest go beside it.</summary>
+    /// <summary>Extracts the largest members of an input that is too large for a message, as several small outputs can be together.</summary>
     private (JsonElement Input, IReadOnlyDictionary<string, byte[]> Bodies) Light(JsonElement input)
     {
         if (JsonSize.Of(input) <= context.Limits.MaxInputBytes)
@@ -351,7 +351,7 @@ internal sealed partial class RunTurn
             || DependenciesOf(step).All(d => d.Status == StepStatus.Done || (IsAskedOfSeveral(step.Id) && d.EndedAt is not null))
         );
 
-    // A step asked of several agents goes on without those that failed; it is left out only together with all of them.
+    // A step with several agents continues without those that failed. It is skipped only if all of them were skipped.
     private StepState? BlockedBy(StepState step) =>
         IsAskedOfSeveral(step.Id) && DependenciesOf(step).Any(d => d.Status is not StepStatus.Skipped)
             ? null
@@ -365,13 +365,13 @@ internal sealed partial class RunTurn
         return IsRetryable(failureClass) && (step.Failures + 1 < PolicyOf(step.Id).MaxAttempts || (mandatory && IsPivotPassed()));
     }
 
-    /// <summary>Attempts that follow each other within seconds would all meet the same bad minute of what the agent calls. A policy of the plan rules alone.</summary>
+    /// <summary>Delays the last attempt, because quick retries would all hit the same outage. It does not apply if the plan has a retry policy.</summary>
     private long? BeforeLast(string id) =>
         plan[id].Retry is null && At(id).Failures + 2 == context.Limits.DefaultRetry.MaxAttempts
             ? (long)(context.Limits.OutageAllowance.TotalMilliseconds * (1 + context.Jitter / 2))
             : null;
 
-    // "cancelled" without our asking: the worker gave the attempt up, not the work.
+    // An unrequested "cancelled" means that the worker abandoned the attempt, not the step.
     private static bool IsRetryable(string failureClass) =>
         failureClass is FailureClass.Transient or FailureClass.Timeout or FailureClass.Cancelled;
 
@@ -386,7 +386,7 @@ internal sealed partial class RunTurn
     )
     {
         var failed = At(id);
-        // The random part stays: all who were refused together would come back together otherwise.
+        // Add jitter even to a requested delay. Otherwise all steps that were rejected together would retry together.
         var delay = Milliseconds(retryAfterMs ?? 0) + RetryDelay(policy, failed.Failures + 1);
         Wait(id, wait, delay, failed.Failures + 1, reason, detail, incidentId);
     }
@@ -421,7 +421,7 @@ internal sealed partial class RunTurn
         var cap = policy.MaxDelayMs ?? standard.MaxDelayMs ?? 20_000;
         if (failures >= policy.MaxAttempts)
         {
-            // Past the policy's own attempts, after the pivot, only the deadline ends the retries: a policy without pauses must not turn hot.
+            // After the pivot, retries continue past the policy's attempts until the deadline. A policy without backoff must not become a busy loop.
             first = Math.Max(first, standard.BaseDelayMs ?? 200);
             cap = Math.Max(cap, standard.MaxDelayMs ?? 20_000);
         }
@@ -429,7 +429,7 @@ internal sealed partial class RunTurn
         return TimeSpan.FromMilliseconds(ceiling.TotalMilliseconds * context.Jitter);
     }
 
-    /// <summary>The input was none for the agent that was asked. An agent of another contract may read it: each is asked once.</summary>
+    /// <summary>Redispatches a step whose agent could not read the input to an agent with another contract. Each contract is tried once.</summary>
     public bool IsForAnother(StepFailed failed)
     {
         if (failed.Contract is not { } unread || run.Ending is not null || plan[failed.StepId].Contract is not null)
@@ -450,7 +450,7 @@ internal sealed partial class RunTurn
         return true;
     }
 
-    /// <summary>A worker of another version was asked. That is no failure of the step: one that fits may be there, or come.</summary>
+    /// <summary>Retries a step that reached an incompatible worker. This is not a failure, because a compatible worker may exist or start later.</summary>
     private void WaitForAnother(string id, StepStatus wait, string reason, string? detail, string? incidentId)
     {
         var delay = Backoff.After(At(id).Attempt - 1, FirstAnother, LastAnother) * (0.5 + context.Jitter);

@@ -3,8 +3,8 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-// What happens to a run after its end: undoing is tried on, and people say what became of something in doubt, or have undone what doubt or a failure had left as it
-// was. A run that has completed is undone with the run that has called it. The run stays as it ended, and its terminal event is not repeated.
+// After a run's end, compensation is retried, people resolve effects in doubt, and operators can request compensation that an effect in doubt or a failure had blocked. A
+// completed child run is compensated with its parent. The run keeps its final status, and its terminal event is not repeated.
 internal sealed partial class RunTurn
 {
     public void UndoRequested(UndoRun undo)
@@ -68,7 +68,7 @@ internal sealed partial class RunTurn
         );
     }
 
-    /// <summary>A person's word about an effect of a run that is over; the journal has it.</summary>
+    /// <summary>Whether the answer resolves an effect in doubt of an ended run. The journal already holds the resolution.</summary>
     public bool IsSettled(InputAnswered answer) =>
         run.IsTerminal && IsDoubt(answer.QuestionId) && run.Find(answer.StepId) is { InDoubt: true };
 

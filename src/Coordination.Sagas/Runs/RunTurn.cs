@@ -4,7 +4,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
-/// <summary>One message's way through a run: collects the next state and the actions. Lives for one decision only.</summary>
+/// <summary>Handles one message of a run and collects the next state and the actions. An instance serves one decision.</summary>
 internal sealed partial class RunTurn(RunState state, RunContext context)
 {
     private readonly List<RunAction> actions = [];
@@ -41,7 +41,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         && run.Find(answer.StepId) is { Status: StepStatus.InputWait } step
         && step.Question?.QuestionId == answer.QuestionId;
 
-    /// <summary>An answer has come of a worker that had the attempt for so long; the rest of the time it was on its way.</summary>
+    /// <summary>Records the time that a worker reports for an attempt. The rest of the elapsed time counts as waiting.</summary>
     public void Worked(string stepId, long? workedMs)
     {
         if (workedMs is not { } worked || At(stepId).SentAt is not { } sentAt)
@@ -132,12 +132,12 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 ContinueEnding();
             return;
         }
-        // Overtaken while it was on its way: what it waited for has happened.
+        // The timer became obsolete in transit: the event it waited for has happened.
         if (!RunTimers.Of(run).TryGetValue(timer, out var at))
             return;
         if (context.Stood is not null && at > context.Now)
         {
-            // The run has stood still meanwhile: it rings again.
+            // The run was paused meanwhile, so reschedule the timer.
             fired = timer;
             return;
         }
@@ -220,7 +220,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
     {
         run = run with { HistoryCount = run.HistoryCount + 1 };
         var particulars = (data ?? []).Where(d => d.Value is not null).ToDictionary(d => d.Name, d => d.Value!, StringComparer.Ordinal);
-        // The first entry about a step that has answered tells of the answer.
+        // The first history entry after a step's reply carries that attempt's times.
         if (times is { } taken && taken.StepId == stepId)
         {
             particulars["waitedMs"] = $"{taken.Waited}";

@@ -31,7 +31,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         nameof(RunSaga.WatchedBy),
     ];
 
-    /// <summary>What the model says of the saga's row.</summary>
+    /// <summary>Describes the saga's table as the model defines it.</summary>
     internal static SagaTable<RunSaga> Table => SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged);
 
     protected override void DefineModel(ModelBuilder model)

@@ -26,35 +26,33 @@ public sealed class RunsOptions
     /// <summary>Attempts of a step without a retry policy, 1 to 20.</summary>
     public int DefaultMaxAttempts { get; set; } = 3;
 
-    /// <summary>First back-off without a retry policy, 0 to 1 h.</summary>
+    /// <summary>The first backoff delay of a step without a retry policy, 0 to 1 h.</summary>
     public TimeSpan DefaultBaseDelay { get; set; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Longest back-off without a retry policy, 0 to 24 h.</summary>
+    /// <summary>The longest backoff delay of a step without a retry policy, 0 to 24 h.</summary>
     public TimeSpan DefaultMaxDelay { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// How long what agents call may be away before a step without a retry policy has failed: the last of its attempts comes no earlier. 0 to 1 h.
-    /// </summary>
+    /// <summary>The tolerated outage of a service that agents call: the minimum delay before the last attempt of a step without a retry policy. 0 to 1 h.</summary>
     public TimeSpan OutageAllowance { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long undoing is tried after a run's end, before a person has to see to it. 1 min to 30 days.</summary>
+    /// <summary>How long compensation is retried after a run has ended, before an operator must act. 1 min to 30 days.</summary>
     public TimeSpan UndoFor { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// How long an attempt may wait on top of its own timeout where agents have no library. Those of the library wait as long as the run may. 0 to 1 day.
+    /// Queue time added to an attempt's timeout for agents that do not use the library. Attempts for other agents wait until the run's deadline. 0 to 1 day.
     /// </summary>
     public TimeSpan QueueAllowance { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a run looks after a step it has no answer of: an order or an answer that was lost is noticed by then. 1 s to 5 min.</summary>
+    /// <summary>How often a run polls a step that has no result yet. A lost command or result is detected within this interval. 1 s to 5 min.</summary>
     public TimeSpan LookAfter { get; set; } = TimeSpan.FromMinutes(4);
 
     /// <summary>How long running steps may take to stop before they are given up. 0 to 1 h.</summary>
     public TimeSpan StopGrace { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Levels below the first run of a tree on which steps may call runs; a deeper one waits for a person's word. 1 to 15.</summary>
+    /// <summary>The depth below the root run to which steps may start child runs. A deeper run waits for a person's approval. 1 to 15.</summary>
     public int MaxDepth { get; set; } = 3;
 
-    /// <summary>Runs that steps may call in one tree; a further one waits for a person's word. 1 to 1,000.</summary>
+    /// <summary>The number of child runs that steps may start in one tree. A further run waits for a person's approval. 1 to 1,000.</summary>
     public int MaxDescendants { get; set; } = 50;
 
     /// <summary>How far a plan or an agent type can raise <see cref="MaxDepth"/> for its tree. <see cref="MaxDepth"/> to 15.</summary>
@@ -67,14 +65,14 @@ public sealed class RunsOptions
     public int Concurrency { get; set; } = 64;
 
     /// <summary>
-    /// How long a run stays after its end, with its history and the submissions that joined it; refusals stay as long. After it, the same run id would start a new
+    /// The retention period of an ended run, with its history and the submissions that joined it, and of rejections. After this period, the same run id would start a new
     /// run. 1 day to 10 years.
     /// </summary>
     public TimeSpan KeepEnded { get; set; } = TimeSpan.FromDays(90);
 
     /// <summary>
-    /// How long effects and journals are kept after a run's last record where there are teams, whose workers may remove none. Elsewhere workers do it, by their own options. 31 days
-    /// to 10 years.
+    /// The retention period of effects and journals, from a run's last record. It applies if teams exist, whose workers may not delete them. Otherwise the workers delete
+    /// them according to their own options. 31 days to 10 years.
     /// </summary>
     public TimeSpan KeepEffects { get; set; } = TimeSpan.FromDays(400);
 

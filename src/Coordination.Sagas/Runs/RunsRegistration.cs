@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Hosts runs.</summary>
+/// <summary>Registers the services that host runs.</summary>
 public static class RunsRegistration
 {
     /// <summary>Adds the run saga, the registry of agent types and their tables to this process.</summary>
@@ -21,7 +21,7 @@ public static class RunsRegistration
         builder.Services.AddSingleton<IValidateOptions<RunsOptions>>(new RunsOptionsCheck(settings));
         builder.Services.AddOptions<RunsOptions>().ValidateOnStart();
 
-        // Programs without a bus leave their submissions in the table: a host looks there often. The first to be applied, so that any other setting wins.
+        // Programs without a bus leave their submissions in the outbox, so a host polls it often. This is applied first, so that any other setting overrides it.
         builder.Services.Insert(
             0,
             ServiceDescriptor.Singleton<IConfigureOptions<OutboxOptions>>(

@@ -1,6 +1,6 @@
 namespace Coordination.Sagas.Runs;
 
-/// <summary>A step after some entry.</summary>
+/// <summary>The state of a step after a history entry.</summary>
 internal sealed record StepAt
 {
     public required string StepId { get; init; }
@@ -8,10 +8,10 @@ internal sealed record StepAt
     public string Status { get; init; } = StepWords.Pending;
     public int Attempt { get; init; }
 
-    /// <summary>How often undoing it was tried. The run counts these tries on after the attempts; for a person they are not attempts.</summary>
+    /// <summary>The number of compensation attempts. The run numbers them after the step's attempts, but users see them separately.</summary>
     public int UndoTries { get; init; }
 
-    /// <summary>How often doing it was tried.</summary>
+    /// <summary>The number of attempts, excluding compensation.</summary>
     public int Tries => Attempt - UndoTries;
     public string? Reason { get; init; }
     public string? Detail { get; init; }
@@ -27,10 +27,10 @@ internal sealed record StepAt
     public DateTimeOffset? EndedAt { get; init; }
     public DateTimeOffset? WaitEndsAt { get; init; }
 
-    /// <summary>A run that it has called has passed its pivot.</summary>
+    /// <summary>Whether a child run of this step has passed its pivot.</summary>
     public bool CalledPastPivot { get; init; }
 
-    /// <summary>As the run's row says it, as far as the history knows.</summary>
+    /// <summary>What the step waits for, in the wording of the run's row, as far as the history records it.</summary>
     public string? WaitingOn =>
         Status switch
         {

@@ -1,6 +1,6 @@
 namespace Coordination.Sagas.Runs;
 
-/// <summary>The names of steps' statuses as views say them, and what they mean to a reader.</summary>
+/// <summary>The step status names that views show, and predicates over them.</summary>
 internal static class StepWords
 {
     public const string Pending = "pending";
@@ -17,10 +17,10 @@ internal static class StepWords
     public const string Compensated = "compensated";
     public const string CompensationFailed = "compensation-failed";
 
-    /// <summary>Something is being done about the step, or waited for.</summary>
+    /// <summary>Whether the step is executing, compensating or waiting.</summary>
     public static bool IsUnderWay(string status) =>
         status is Dispatched or RetryWait or InputWait or BallotWait or Compensating or CompensationWait;
 
-    /// <summary>Somebody undoes it, did, or could not.</summary>
+    /// <summary>Whether the step's compensation is in progress, has completed or has failed.</summary>
     public static bool IsUndone(string status) => status is Compensating or CompensationWait or Compensated or CompensationFailed;
 }

@@ -1,8 +1,8 @@
 namespace Coordination.Sagas.Runs;
 
-/// <summary>What the early end of a run has undone.</summary>
-/// <param name="Steps">Those of which nothing is left, in the order of their undoing: neither what they had done themselves nor the runs that they had called.</param>
-/// <param name="Left">Those that should have been undone and are not, the last completed first.</param>
+/// <summary>The compensation result of a run that ends early.</summary>
+/// <param name="Steps">The steps whose own work and child runs are fully compensated, in the order of compensation.</param>
+/// <param name="Left">The steps that still need compensation, the last completed first.</param>
 internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<string> Left)
 {
     private static readonly UndoneWork None = new([], []);
@@ -20,7 +20,7 @@ internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<str
             [
                 .. run
                     .Steps.Where(step => (step.Status == StepStatus.Compensated || HasCalledUndone(run, step)) && !IsLeft(step))
-                    // One that has not completed was at work last.
+                    // A step that has not completed counts as the latest.
                     .OrderByDescending(step => step.CompletedAs ?? int.MaxValue)
                     .Select(step => step.Id),
             ],
@@ -28,7 +28,7 @@ internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<str
         );
     }
 
-    /// <summary>Something that the step had called is not undone.</summary>
+    /// <summary>Whether a child run of the step is not compensated.</summary>
     public static bool HasCalledLeft(RunState run, StepState step) =>
         run.Called.Any(one => one.StepId == step.Id && one.Standing != UndoStanding.Undone);
 

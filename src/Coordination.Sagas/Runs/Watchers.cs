@@ -5,12 +5,12 @@ using Coordination.Persistence;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// What a team has to do with a run: it sees and may cancel what it has submitted, with all below, and answers for the steps of its agents. Hosts, and senders from before there
-/// were teams, are no team and may do both.
+/// Authorizes a team's access to a run. A team can see and cancel the runs it submitted, with their descendants, and can reply for the steps of its agents. Hosts, and
+/// senders from before there were teams, are not restricted.
 /// </summary>
 internal static class Watchers
 {
-    /// <summary>Those of a run above, and the team that submits this one.</summary>
+    /// <summary>Returns the parent's watchers plus the team that submits this run.</summary>
     public static string? And(string? above, Team? team) => team is null || Has(above, team) ? above : $"{above ?? "\n"}{team.Login}\n";
 
     /// <summary>Why the team may not send this about the run; null when it may.</summary>
@@ -37,7 +37,7 @@ internal static class Watchers
 
     private static bool Has(string? watchedBy, Team team) => watchedBy?.Contains($"\n{team.Login}\n", StringComparison.Ordinal) is true;
 
-    /// <summary>Who may say this of the step: whoever does it, or undoes it; null when there is no such step.</summary>
+    /// <summary>Returns the agent type that may send this message: the step's or its compensation's. Null if there is no such step.</summary>
     private static string? AgentTypeOf(RunState run, IStepMessage message)
     {
         if (run.Find(message.StepId) is not { } step)
