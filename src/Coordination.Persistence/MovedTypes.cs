@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// What programs compiled against the first release look for here.
+// Type forwards for programs compiled against the first release.
 #pragma warning disable RS0041 // Members the compiler makes for records have no annotations.
 [assembly: TypeForwardedTo(typeof(Coordination.Persistence.ColumnKind))]
 [assembly: TypeForwardedTo(typeof(Coordination.Persistence.ContractOutgoing))]

@@ -10,7 +10,7 @@ internal sealed class PreparedCommands(SqliteConnection connection) : IDisposabl
 
     public SqliteConnection Connection => connection;
 
-    /// <summary>Valid until the next call.</summary>
+    /// <summary>Returns the prepared command with its parameters bound. It is valid until the next call.</summary>
     public SqliteCommand For(Statement statement, SqliteTransaction? transaction)
     {
         if (!commands.TryGetValue(statement.Text, out var command))
@@ -39,7 +39,7 @@ internal sealed class PreparedCommands(SqliteConnection connection) : IDisposabl
         }
         catch (SqliteException)
         {
-            // The transaction it would roll back has ended by itself; now there is none.
+            // The rollback failed because the transaction had already ended. The second call has none to roll back.
             connection.Dispose();
         }
     }

@@ -3,8 +3,8 @@ using Microsoft.Data.Sqlite;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A transaction of SQLite in which several units of work have their part, one after the other. They wait for its one flush to the disk and go on in the order of their
-/// parts, as if each had committed by itself: who cancels what another has begun comes after it.
+/// A SQLite transaction that several units of work write to in sequence (group commit). They share one disk flush and resume in write order, as
+/// if each had committed separately, so a unit that cancels another's work resumes after it.
 /// </summary>
 internal sealed class SharedCommit(SqliteTransaction transaction)
 {
@@ -17,7 +17,7 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
     /// <summary>Some unit of work has completed its part.</summary>
     public bool HasMembers => members.Count > 0;
 
-    /// <summary>Ends when everybody has been told.</summary>
+    /// <summary>Completes when all members have been notified.</summary>
     public Task Ended => ended.Task;
 
     /// <summary>Completes when the part that has just been written is on the disk, or fails.</summary>
@@ -30,7 +30,7 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
 
     public void FailWith(Exception error) => failure = error;
 
-    /// <summary>Tells them one after the other; without the writer's turn, since they go on at once.</summary>
+    /// <summary>Notifies the members in order. Call it without the writer lock, because their continuations run inline.</summary>
     public void Tell(Burst burst)
     {
         // A failure may be reported by another caller, on whose thread the member must not continue.
@@ -40,7 +40,7 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
             return;
         }
 
-        // Whoever has committed for the others must not wait until they have gone on.
+        // The caller that committed for the group must not wait for the other members' continuations.
         ThreadPool.UnsafeQueueUserWorkItem(static told => told.All.TellAll(told.Burst), (All: this, Burst: burst), preferLocal: false);
     }
 
@@ -67,7 +67,7 @@ internal sealed class SharedCommit(SqliteTransaction transaction)
         else
         {
             ended.TrySetException(failure);
-            // Nobody may be waiting.
+            // Observe the exception, because the task may have no awaiter.
             _ = ended.Task.Exception;
         }
     }

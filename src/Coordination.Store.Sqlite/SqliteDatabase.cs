@@ -17,7 +17,7 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
     public override async Task<IReadOnlySet<string>> AppliedAsync(string historyTable, CancellationToken cancellationToken)
     {
         var applied = new HashSet<string>(StringComparer.Ordinal);
-        // Opening it would make it.
+        // Opening the file would create it.
         if (!File.Exists(options.Path))
         {
             return applied;
@@ -56,8 +56,8 @@ internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider ti
     }
 
     /// <summary>
-    /// EF marks a running migration by a row that a killed process leaves behind, and then every later one waits for ever. A lock on a
-    /// file beside the database goes with its process; whoever holds it may remove such a row.
+    /// Takes a lock on a file next to the database, which is released when its process dies. EF's own lock is a row that a killed process leaves
+    /// behind, blocking every later migration. The holder of the file lock can safely delete that row.
     /// </summary>
     public override async Task<IAsyncDisposable> LockForMigrationAsync(CancellationToken cancellationToken)
     {

@@ -32,7 +32,7 @@ internal sealed class SqliteDialect : SqlDialect
     // A file that cannot be written is noticed when the process starts.
     internal override string IsReadOnly => "FALSE";
 
-    // Whoever opens the file is its only user.
+    // SQLite has no roles, so there is never another writer.
     internal override string OtherWriter => "NULL";
 
     internal override string DeleteSome(string table, string condition) =>
@@ -50,7 +50,7 @@ internal sealed class SqliteDialect : SqlDialect
 
     public override Guid ReadGuid(DbDataReader reader, int ordinal) => reader.GetGuid(ordinal);
 
-    // SQLite's one code for what is wrong with a statement.
+    // SQLITE_ERROR is the generic code for an invalid statement; SQLite has none for a missing table.
     internal override bool IsMissingTable(DbException error) => error is Microsoft.Data.Sqlite.SqliteException { SqliteErrorCode: 1 };
 
     public override bool IsEmbedded => true;

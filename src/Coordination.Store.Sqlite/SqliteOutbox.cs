@@ -42,7 +42,7 @@ internal static class SqliteOutbox
     public static Statement MoveTimer(Guid token, TimeSpan delay) =>
         new(MoveText, ("token", token, ColumnKind.Uuid), ("delay", (long)delay.TotalMilliseconds, ColumnKind.Int64));
 
-    /// <summary>The newest of the older pending rows of a group: whoever waits for these has waited for all.</summary>
+    /// <summary>Selects a group's newest pending rows. They are sent in order, so waiting for them means waiting for all.</summary>
     public static Statement Older(Guid groupId) => new(OlderText, ("group_id", groupId, ColumnKind.Uuid));
 
     public static Statement InsertInbox(InboxKey key) =>

@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Coordination.Persistence;
 
-/// <summary>Reads what is committed, beside the writer. A few connections stay open with their commands: preparing a query costs more than running it.</summary>
+/// <summary>Reads committed data concurrently with the writer. It pools a few connections, because preparing a query costs more than running it.</summary>
 internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
 {
     private const int MostIdle = 4;

@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Coordination.Persistence;
 
-/// <summary>Makes units of work on SQLite and runs single statements: writes through the one writer, reads beside it.</summary>
+/// <summary>Creates units of work on SQLite and runs single statements. Writes use the single writer, and reads run concurrently.</summary>
 internal sealed class SqliteStore(
     SqliteStoreOptions options,
     SqliteWriter writer,
@@ -22,17 +22,17 @@ internal sealed class SqliteStore(
 
     public SqliteReaders Readers => readers;
 
-    /// <summary>Rows that a unit of work has read beside the writer, in order to change them.</summary>
+    /// <summary>Locks the rows that units of work have read for update without the writer lock.</summary>
     public KeyedGate Rows { get; } = new();
 
     public SqlDialect Dialect { get; } = new SqliteDialect();
 
-    /// <summary>What an insertion says of its row.</summary>
+    /// <summary>The RETURNING clause that reports whether an insert wrote its row.</summary>
     public string Returning { get; } = InsertedRow.Returning(new SqliteDialect());
 
     public IUnitOfWork Create(InboxKey? inbox = null, bool alone = false) => new SqliteUnitOfWork(this, inbox, alone);
 
-    /// <summary>One writer: each has its turn. Nothing is gathered, but a piece that blocks its thread holds up nobody here either.</summary>
+    /// <summary>Starts the items without batching, as there is one writer. An item that blocks its thread does not delay the others.</summary>
     public void Together<T>(IReadOnlyList<T> items, Action<T> start) => burst.Run(items, start);
 
     public Task<IReadOnlyList<T>> QueryAsync<T>(

@@ -9,10 +9,10 @@ public sealed class SqliteStoreOptions
     /// <summary>The database file; its folder is made when it does not exist.</summary>
     public string? Path { get; set; }
 
-    /// <summary>The relay has this long to hand over a committed message from memory before the sweep takes it for lost.</summary>
+    /// <summary>How long the relay has to deliver a committed message from memory before the sweep treats it as lost.</summary>
     public TimeSpan Grace { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long a unit of work waits for its turn to write, for a row that another has loaded, and for another process that holds the file.</summary>
+    /// <summary>How long a unit of work waits for the writer lock, for a row that another unit has loaded, or for another process that has locked the file.</summary>
     public TimeSpan LockTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     public RetentionOptions Retention { get; } = new();

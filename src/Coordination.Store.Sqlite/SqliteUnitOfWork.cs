@@ -4,8 +4,8 @@ using Microsoft.Data.Sqlite;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A turn of the one writer, from the first query until everything is written. Never hold it while something slow runs. A row that is loaded by its key
-/// takes no turn: it is read beside the writer, nobody else of this process loads it meanwhile, and its version is checked by the commit.
+/// A unit of work that holds the writer lock from its first query until everything is written. Never keep it open during slow work. Loading a
+/// row by key does not take that lock: a reader connection loads it under an in-process row lock, and the commit checks its version.
 /// </summary>
 internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool alone) : IUnitOfWork
 {
@@ -17,7 +17,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
     /// <summary>Null until the inbox row was tried; then whether the message is new.</summary>
     private bool? isNew = inbox is null ? true : null;
 
-    /// <summary>The row that no other unit of this process loads meanwhile.</summary>
+    /// <summary>The row that this unit has locked within the process.</summary>
     private (object Table, Guid Id)? held;
 
     public SqlDialect Dialect => store.Dialect;
@@ -70,7 +70,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
     }
 
-    /// <summary>The next one reads the row: that takes no round trip here.</summary>
+    /// <summary>Passes nothing on: the next unit reads the row, which costs no round trip on SQLite.</summary>
     public void HandOn<T>(KeyedRead<T> read, Guid id, T? row)
         where T : class => phase.Usable();
 
@@ -135,7 +135,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         }
     }
 
-    /// <summary>False when the unit before has written the row and the disk may not have it yet: only the writer sees it.</summary>
+    /// <summary>Locks the row. Returns false if the previous unit's write may be uncommitted, so that only the writer connection can see it.</summary>
     private async ValueTask<bool> EnterRowAsync(object table, Guid id, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -148,7 +148,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
             held = (table, id);
             if (waits && left is null)
             {
-                // Not on the stack of the unit before, which has ended and wants to say so.
+                // Leave the previous unit's stack, so that it can report its own completion.
                 await Task.Yield();
             }
 
@@ -185,7 +185,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         var (ids, older) = (new List<long>(), new List<long>());
         try
         {
-            // Before the turn, where it has not begun.
+            // Build the statements before taking the writer lock, unless it is already held.
             List<Statement> timers = [.. changes.Timers.Select(timer => SqliteOutbox.Insert(timer, TimeSpan.Zero))];
             List<Statement> messages = [.. changes.Messages.Select(message => SqliteOutbox.Insert(message, store.Options.Grace))];
             await OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -213,7 +213,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         (transaction, phase) = (null, UnitOfWorkPhase.Ended);
         if (held is var (table, id))
         {
-            // The next for the row takes its turn behind this one, and shares the commit.
+            // The next unit for this row writes after this one and shares the commit.
             store.Rows.Offer(table, id, this, WithTheWriter);
         }
 
@@ -302,7 +302,7 @@ internal sealed class SqliteUnitOfWork(SqliteStore store, InboxKey? inbox, bool 
         return rows;
     }
 
-    /// <summary>Nothing of it stays.</summary>
+    /// <summary>Rolls back the unit of work.</summary>
     private async ValueTask CloseAsync()
     {
         phase = UnitOfWorkPhase.Ended;

@@ -3,18 +3,17 @@ using Microsoft.Data.Sqlite;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The one writer of the process. SQLite has one write lock for the whole file and makes waiters poll; here they queue in order of arrival and find the
-/// lock free. The connection stays open and keeps its prepared commands. Units of work that wait for each other share a commit: each has its part of the transaction
-/// behind a savepoint, and none is told that it is stored before the disk has it.
+/// The single writer of the process. SQLite has one write lock per file and makes waiters poll; here they queue in arrival order instead. The connection stays open and
+/// retains its prepared commands. Queued units of work share a commit: each writes under its own savepoint, and none completes before the transaction is on disk.
 /// </summary>
 internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider clock) : IDisposable
 {
     private const int CacheKibibytes = 16 * 1024;
 
-    /// <summary>How long SQLite itself waits for another process. Its client asks again until <see cref="SqliteStoreOptions.LockTimeout"/> is over.</summary>
+    /// <summary>SQLite's busy timeout for another process. The client retries until <see cref="SqliteStoreOptions.LockTimeout"/> expires.</summary>
     private const int BusyMilliseconds = 100;
 
-    /// <summary>A unit of work that is still open so long after the store's end was forgotten.</summary>
+    /// <summary>How long disposal waits for an open unit of work before treating it as abandoned.</summary>
     private static readonly TimeSpan LastTurn = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim turn = new(1, 1);
     private static readonly Statement BeginPart = new("SAVEPOINT part");
@@ -24,14 +23,14 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     private PreparedCommands? commands;
     private bool closed;
 
-    /// <summary>The transaction under way. Whoever has the turn may touch it.</summary>
+    /// <summary>The current transaction. Only the holder of the writer lock may use it.</summary>
     private SharedCommit? shared;
 
-    /// <summary>Units of work that wait for their turn.</summary>
+    /// <summary>The number of units of work that wait for the writer lock.</summary>
     private int waiting;
 
-    /// <summary>Waits for the turn and begins a part of a transaction that holds the file's write lock.</summary>
-    /// <exception cref="TimeoutException">The turn did not come within <see cref="SqliteStoreOptions.LockTimeout"/>.</exception>
+    /// <summary>Takes the writer lock and creates a savepoint in a transaction that holds the file's write lock.</summary>
+    /// <exception cref="TimeoutException">The lock was not acquired within <see cref="SqliteStoreOptions.LockTimeout"/>.</exception>
     public async Task<SqliteTransaction> BeginAsync(CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref waiting);
@@ -72,7 +71,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
     }
 
-    /// <summary>Ends the turn. Completes when the part is on the disk, with those of whoever waited meanwhile.</summary>
+    /// <summary>Releases the writer lock. Completes when the writes are on disk, together with those of the units that were waiting.</summary>
     public Task CommitAsync()
     {
         var all = shared!;
@@ -103,8 +102,8 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     }
 
     /// <summary>
-    /// Ends the turn and takes the part back. What it has seen of others in the same transaction, a row that was there first for example, is stored when this returns: whoever
-    /// acts on it would find nothing otherwise.
+    /// Rolls back this unit's writes and releases the writer lock. It returns only after the other units of the transaction are committed,
+    /// because the caller may have read their writes (such as an existing row) and may act on them.
     /// </summary>
     public async ValueTask RollBackAsync()
     {
@@ -136,7 +135,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
     }
 
-    /// <summary>Those who wait by now go before, into the same commit.</summary>
+    /// <summary>Commits after the units that are already waiting have added their writes.</summary>
     private async Task CommitLaterAsync(SharedCommit all)
     {
         var last = turn.WaitAsync();
@@ -152,7 +151,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         over?.Tell(burst);
     }
 
-    /// <summary>Whom to tell, without the turn; null when it was over before.</summary>
+    /// <summary>Commits, and returns the transaction whose members to notify after releasing the lock, or null if it had already ended.</summary>
     private SharedCommit? Commit(SharedCommit all)
     {
         if (!ReferenceEquals(shared, all))
@@ -173,7 +172,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
     }
 
-    /// <summary>Whoever had a part in the transaction is to hear that it is lost; the next one begins with a new connection.</summary>
+    /// <summary>Discards the connection and returns the failed transaction, whose members must be notified. The next unit reconnects.</summary>
     private SharedCommit? Break(Exception error)
     {
         var lost = shared;
@@ -186,7 +185,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
     /// <summary>A command for the open transaction; prepared once per text. Valid until the next call.</summary>
     public SqliteCommand Command(Statement statement, SqliteTransaction transaction) => commands!.For(statement, transaction);
 
-    /// <summary>Whoever is writing may finish: a connection is for one thread at a time. Whoever still waits for a turn is refused.</summary>
+    /// <summary>Lets the current writer finish, because a connection is not thread safe. Units that still wait for the lock are rejected.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref closed, true))
@@ -216,8 +215,8 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         opened.Open();
         SqliteChain.AddTo(opened);
         using var pragma = opened.CreateCommand();
-        // FULL: an acknowledged commit survives a power cut; WAL alone would not promise that.
-        // MEMORY: what a savepoint may have to put back is of no use after a crash, and would go to a file page by page.
+        // FULL makes an acknowledged commit survive a power failure, which WAL alone does not guarantee. MEMORY keeps savepoint undo data out of
+        // files: it is useless after a crash, and would be written page by page.
         pragma.CommandText =
             $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA busy_timeout = {BusyMilliseconds}; "
             + $"PRAGMA temp_store = MEMORY; PRAGMA cache_size = -{CacheKibibytes};";

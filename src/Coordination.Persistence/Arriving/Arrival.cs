@@ -8,24 +8,22 @@ internal class Arrival(string endpoint)
     /// <summary>The endpoint, for example <c>agent-refund</c>.</summary>
     public string Endpoint { get; } = endpoint;
 
-    /// <summary>It may have been handled already: the broker delivers it again, or the outbox has sent it again.</summary>
+    /// <summary>Whether the message may already have been handled, because the broker redelivered it or the outbox resent it.</summary>
     public bool CameBefore { get; init; }
 
-    /// <summary>The outbox row by which it was handed over inside the process.</summary>
+    /// <summary>The id of the outbox row, if the message was delivered in process.</summary>
     public long? HandedOver { get; init; }
 
-    /// <summary>
-    /// A unit of work of this process sent it. A row the sweep finds may be anybody's who can write to the database; only an embedded store has no others.
-    /// </summary>
+    /// <summary>Whether a unit of work of this process sent it. Except in embedded mode, any database user may have written a row that the sweep finds.</summary>
     public bool IsOwn { get; init; }
 
-    /// <summary>The commit that sends it is still to come; what comes of it goes there, or nothing has happened.</summary>
+    /// <summary>The reservation in the sender's pending commit. The handler's writes either join that commit or are discarded.</summary>
     public virtual EarlyPlace? Early => null;
 
-    /// <summary>Its unit of work has committed; whatever stood for it in the outbox is gone.</summary>
+    /// <summary>Called when the handler's unit of work has committed, which also deleted any outbox row of the message.</summary>
     public virtual void Settled() { }
 
-    /// <summary>As our own receive loop says, or as far as the transport tells.</summary>
+    /// <summary>Returns the arrival that our receive loop recorded, or derives one from the transport's information.</summary>
     public static Arrival Of(ReceiveContext context) =>
         context.TryGetPayload<Arrival>(out var arrival)
             ? arrival

@@ -62,9 +62,7 @@ internal sealed class ContractDeserializer : ISerializerFactory, IMessageDeseria
             where T : class => SystemTextJsonMessageSerializer.Instance.DeserializeObject<Dictionary<string, object>>(message) ?? [];
     }
 
-    /// <summary>
-    /// Drops the reply and fault addresses a sender may have put into the headers: nobody answers to an address chosen by a stranger.
-    /// </summary>
+    /// <summary>Drops the reply and fault addresses from the headers, so that no reply goes to an address that an untrusted sender chose.</summary>
     private sealed class TrustedContext(MessageContext inner) : MessageContext
     {
         public Guid? MessageId => inner.MessageId;

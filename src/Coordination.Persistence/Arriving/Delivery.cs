@@ -2,23 +2,23 @@ using MassTransit.Transports;
 
 namespace Coordination.Persistence;
 
-/// <summary>A message in the hands of an endpoint of this process, until whoever brought it is told how it ended.</summary>
+/// <summary>A message that a local endpoint holds until it reports the outcome to the message's source.</summary>
 internal abstract class Delivery(string endpoint) : Arrival(endpoint), ReceiveLockContext
 {
-    /// <summary>Handled, or put aside: it must not come again.</summary>
+    /// <summary>Reports that the message was handled or parked, and must not be redelivered.</summary>
     public abstract Task Complete();
 
-    /// <summary>It could not be handled and not be put aside either: it must come again. Never throws.</summary>
+    /// <summary>Reports that the message could be neither handled nor parked, and must be redelivered. Never throws.</summary>
     public abstract Task Faulted(Exception exception);
 
     public Task ValidateLockStatus() => Task.CompletedTask;
 
-    /// <summary>The message as MassTransit's receive pipe takes it.</summary>
+    /// <summary>Creates the context for MassTransit's receive pipe.</summary>
     public abstract BaseReceiveContext Receive(ReceiveEndpointContext endpoint);
 
-    /// <summary>False when it need not be handled here any more: by now it comes another way.</summary>
+    /// <summary>False if this delivery is obsolete, because the message will be delivered another way.</summary>
     public virtual bool IsCurrent => true;
 
-    /// <summary>It goes before what waits.</summary>
+    /// <summary>Whether the message overtakes waiting ones.</summary>
     public virtual bool IsUrgent => false;
 }

@@ -3,7 +3,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Persistence;
 
-/// <summary>A message may have waited in the table: its trace goes on from where it was stored, with a span of its delivery.</summary>
+/// <summary>Continues a message's trace with a delivery span, because the message may have waited in the outbox.</summary>
 internal static class DeliverySpan
 {
     /// <summary>By this header MassTransit finds the span a received message belongs to.</summary>
@@ -11,7 +11,7 @@ internal static class DeliverySpan
 
     private static readonly ActivitySource Traces = new(PersistenceMetrics.Name);
 
-    /// <summary>Null when nobody listens, or the message belongs to no trace.</summary>
+    /// <summary>Starts the span. Returns null if there is no listener or the message has no trace.</summary>
     public static Activity? Start(OutgoingMessage message)
     {
         if (

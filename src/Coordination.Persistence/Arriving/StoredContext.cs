@@ -3,7 +3,7 @@ using MassTransit.Transports;
 
 namespace Coordination.Persistence;
 
-/// <summary>A message given to an endpoint of this process, as MassTransit takes what it receives.</summary>
+/// <summary>MassTransit's receive context for a message that is delivered in process.</summary>
 internal sealed class StoredContext(OutgoingMessage message, Delivery delivery, ReceiveEndpointContext endpoint)
     : BaseReceiveContext(delivery.CameBefore, endpoint, delivery)
 {
@@ -16,7 +16,7 @@ internal sealed class StoredContext(OutgoingMessage message, Delivery delivery, 
     protected override System.Net.Mime.ContentType GetContentType() => ConvertToContentType(message.ContentType);
 }
 
-/// <summary>The headers as a broker would bring them.</summary>
+/// <summary>Presents the headers as a broker would deliver them.</summary>
 internal sealed class StoredHeaders(OutgoingMessage message) : IHeaderProvider
 {
     public IEnumerable<KeyValuePair<string, object>> GetAll()

@@ -3,8 +3,8 @@ using System.Threading.Channels;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Ordered rows that an older row of their group must precede which is not on its way from here: another instance sends it, or the sweep does. Looked at
-/// again for a moment, for that is how long such a row takes as a rule; then they are the sweep's, which sends a group in its order.
+/// Holds ordered rows that wait for an older row of their group, which another instance or the sweep is sending. It polls briefly, because the
+/// older row is usually sent within that time. After that it leaves the rows to the sweep, which sends each group in order.
 /// </summary>
 internal sealed class BlockedRows(
     IOutboxStore store,
@@ -19,8 +19,8 @@ internal sealed class BlockedRows(
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
     private readonly Channel<Blocked> arrived = Channel.CreateBounded<Blocked>(10_000);
 
-    /// <summary>Where there is no room the row is the sweep's at once.</summary>
-    /// <param name="row">It was committed just now.</param>
+    /// <summary>Adds a blocked row. If the buffer is full, the row is left to the sweep immediately.</summary>
+    /// <param name="row">A row that was just committed.</param>
     /// <param name="older">The newest older rows of its group.</param>
     public void Add(OutboxRow row, IReadOnlyList<long> older)
     {
@@ -64,7 +64,7 @@ internal sealed class BlockedRows(
             }
             else if (!stuck.Contains(group) && await IsFreeAsync(entry, group, cancellationToken).ConfigureAwait(false))
             {
-                // After its grace time, if the database took so long to answer, it may be another's. Those ahead may get stuck until it is behind them.
+                // If the database was slow, the grace period may end and another process may claim the row. Older rows may also fail before it is queued behind them.
                 if (
                     clock.GetElapsedTime(entry.Since) > options.Lease / 2
                     || !leave(entry.Row, entry.Older.Any(delivery.IsAhead) ? entry.Older : [])
@@ -89,7 +89,7 @@ internal sealed class BlockedRows(
         waiting.AddRange(still);
     }
 
-    /// <summary>The row before it has just left from here, or nothing is before it any more.</summary>
+    /// <summary>Checks whether all older rows are in flight from this process, or none is pending any more.</summary>
     private async Task<bool> IsFreeAsync(Blocked entry, Guid group, CancellationToken cancellationToken) =>
         entry.Older.All(delivery.IsAhead)
         || !await delivery

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A breaker per destination: a queue that is full or missing costs one try now and then instead of one per message, and holds up nobody else.
-/// Closed → open after <see cref="FailuresToOpen"/> failures in a row; open → one probe when the pause is over; the probe closes it or doubles the pause.
+/// A circuit breaker per destination, so that a full or missing queue costs an occasional attempt instead of one per message, and delays no other queue. A breaker opens
+/// after <see cref="FailuresToOpen"/> consecutive failures, and allows one probe after each pause. The probe closes it or doubles the pause.
 /// </summary>
 internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
 {
@@ -14,10 +14,10 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<string, Breaker> breakers = new(StringComparer.Ordinal);
 
-    /// <summary>Destinations that are not tried at the moment.</summary>
+    /// <summary>The destinations whose breaker is open.</summary>
     public IEnumerable<string> Open => breakers.Where(pair => !pair.Value.IsClosed).Select(pair => pair.Key);
 
-    /// <summary>Null when a message may be tried now; otherwise how long to wait. While a breaker is open one caller per pause gets null: the probe.</summary>
+    /// <summary>Returns null if a message may be sent now, or else the time to wait. An open breaker returns null once per pause, for the probe.</summary>
     public TimeSpan? Wait(string destination)
     {
         if (!breakers.TryGetValue(destination, out var breaker))
@@ -38,7 +38,7 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
                 return left;
             }
 
-            // The probe; whoever comes next waits for it.
+            // This caller is the probe. Later callers wait for another pause.
             (breaker.Since, breaker.IsProbed) = (clock.GetTimestamp(), true);
             return null;
         }
@@ -58,9 +58,9 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
         }
     }
 
-    /// <summary>True when this failure has opened the breaker.</summary>
-    /// <param name="destination">Who refused.</param>
-    /// <param name="longestPause">Between two probes; null: half a minute.</param>
+    /// <summary>Records a failure. Returns true if it opened the breaker.</summary>
+    /// <param name="destination">The destination that failed.</param>
+    /// <param name="longestPause">The maximum pause between probes, or null for 30 seconds.</param>
     public bool Failed(string destination, TimeSpan? longestPause = null)
     {
         var longest = longestPause ?? LongestPause;
@@ -76,7 +76,7 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
             var opened = breaker.IsClosed;
             if (!opened && !breaker.IsProbed)
             {
-                // Sent before it was open: one silence is not a dozen of them.
+                // This message was sent before the breaker opened. One outage must not double the pause many times.
                 return false;
             }
 
@@ -93,7 +93,7 @@ internal sealed class Breakers(TimeProvider clock, TimeSpan firstPause)
 
         public bool IsClosed { get; set; } = true;
 
-        /// <summary>One message is on its way to find out.</summary>
+        /// <summary>Whether a probe is in flight.</summary>
         public bool IsProbed { get; set; }
 
         public TimeSpan Pause { get; set; }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
-/// <summary>Begins with messages for endpoints of this process that touch nothing but the database, and have a place free.</summary>
+/// <summary>Starts local handlers before the sender's commit, if they touch only the database and their endpoint has a free slot.</summary>
 internal sealed class EarlyHandOver(LocalEndpoints endpoints, IOptions<OutboxOptions> options) : IEarlyHandOver
 {
     public void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyPlace?> keep)
@@ -21,7 +21,7 @@ internal sealed class EarlyHandOver(LocalEndpoints endpoints, IOptions<OutboxOpt
             }
         }
 
-        // Not before: what joins takes its message out of the list.
+        // Start them only after the loop above, because a handler that joins the commit removes its message from the list.
         foreach (var (endpoint, message) in found ?? [])
         {
             if (keep(message.MessageId) is not { } place)

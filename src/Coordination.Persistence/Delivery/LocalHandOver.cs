@@ -4,8 +4,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The short way: a committed message for an endpoint of this very process is given to it in memory. Its row stays until the receiver has committed, and its
-/// due time is moved on as long as the message is in hand here, so that no sweep sends it a second time.
+/// Delivers a committed message in memory if its endpoint is in this process. The row remains until the receiver commits, and its lease is
+/// renewed while this process holds the message, so that no sweep sends it again.
 /// </summary>
 internal sealed class LocalHandOver(
     LocalEndpoints endpoints,
@@ -18,7 +18,7 @@ internal sealed class LocalHandOver(
 {
     private readonly ConcurrentDictionary<long, long> given = new();
 
-    /// <summary>The embedded transport has no other.</summary>
+    /// <summary>Whether in-process delivery is the only transport, as in embedded mode.</summary>
     public bool IsOnlyWay => units.Dialect.IsEmbedded;
 
     /// <summary>Endpoints that messages reach without a broker.</summary>
@@ -60,7 +60,7 @@ internal sealed class LocalHandOver(
         return HandOverAnswer.Taken;
     }
 
-    /// <summary>Moves the due time of what has been in hand for a while, until it is cancelled.</summary>
+    /// <summary>Renews the leases of rows that have been held for a while, until cancelled.</summary>
     public async Task KeepAsync(CancellationToken cancellationToken)
     {
         var lease = options.Value.Lease;
@@ -111,7 +111,7 @@ internal enum HandOverAnswer
     /// <summary>The endpoint is not in this process.</summary>
     NotHere,
 
-    /// <summary>The endpoint has enough for now.</summary>
+    /// <summary>The endpoint's prefetch buffer is full.</summary>
     Full,
 
     Taken,

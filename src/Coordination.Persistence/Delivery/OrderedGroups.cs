@@ -1,15 +1,14 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Ordered rows of one group leave one after the other, each after the confirm of the one before; other groups do not wait for them. Pure bookkeeping:
-/// it says which row is next.
+/// Tracks which row of each ordered group is next. A group's rows are sent one at a time, each after the previous one is confirmed. Groups do not wait for each other.
 /// </summary>
 internal sealed class OrderedGroups
 {
     private readonly Lock gate = new();
     private readonly Dictionary<Guid, Queue<OutboxRow>> groups = [];
 
-    /// <summary>True when the row is first and leaves now; otherwise it waits here.</summary>
+    /// <summary>Returns true if the row is first in its group and can be sent now. Otherwise it queues the row.</summary>
     public bool Enter(OutboxRow row)
     {
         var group = row.Message.GroupId!.Value;
@@ -26,7 +25,7 @@ internal sealed class OrderedGroups
         }
     }
 
-    /// <summary>The group's first row has left; the next one leaves now, if there is one.</summary>
+    /// <summary>Records that the group's first row was sent, and returns the next row to send, if any.</summary>
     public OutboxRow? Left(Guid group)
     {
         lock (gate)
@@ -42,8 +41,8 @@ internal sealed class OrderedGroups
     }
 
     /// <summary>
-    /// The group's first row could not leave: those behind it must not overtake it. They are the caller's again, let go before anybody can enter anew and
-    /// find them ahead.
+    /// Returns the rows queued behind a first row that could not be sent, because they must not overtake it. They are released under the lock,
+    /// so that no new row can enter the group and consider them in flight.
     /// </summary>
     public IReadOnlyList<OutboxRow> Stuck(Guid group, Action<long> letGo)
     {

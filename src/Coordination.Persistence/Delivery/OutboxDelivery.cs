@@ -6,14 +6,14 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Delivers one row at a time and keeps the table true to what the broker said: confirmed rows go in batches, refused ones wait and are parked
-/// after the last try, and while the broker is away nothing is tried or counted.
+/// Delivers single rows and records the broker's response. Confirmed rows are deleted in batches. Rejected rows are retried with backoff and
+/// parked after the last attempt. While the broker is unavailable, nothing is attempted or counted.
 /// </summary>
 internal sealed partial class OutboxDelivery
 {
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(15);
 
-    /// <summary>How often it is looked whether the first host has come.</summary>
+    /// <summary>The retry interval while no host has used the broker yet.</summary>
     private static readonly TimeSpan HostLook = TimeSpan.FromSeconds(3);
     private static readonly string[] MadeByHosts = [Wire.Address(Wire.RunsEndpoint), Wire.Address(Wire.RegistryEndpoint)];
     private readonly IOutboxStore store;
@@ -58,15 +58,15 @@ internal sealed partial class OutboxDelivery
     /// <summary>The transport is not connected; messages stay in the table.</summary>
     public bool BrokerAway => brokerAway || !sender.IsReady;
 
-    /// <summary>Rows in this instance's hands.</summary>
+    /// <summary>The number of rows that this instance holds.</summary>
     public int Count => Volatile.Read(ref count);
 
-    /// <summary>The row is in this instance's hands: queued, being sent, handed over, or sent and not deleted yet.</summary>
+    /// <summary>Checks whether this instance holds the row: it is queued, being sent, handed over, or sent but not yet deleted.</summary>
     public bool Holds(long id) => inFlight.ContainsKey(id);
 
     /// <summary>
-    /// The row leaves, or has left, before whatever of its group is committed from now on. Not so a row that the sweep is sending: nothing waits behind that
-    /// one but what the sweep itself has claimed.
+    /// Checks whether the row is sent before any row of its group that is committed from now on. This is false for a row that the sweep is
+    /// sending, because only rows that the sweep has claimed are queued behind it.
     /// </summary>
     public bool IsAhead(long id) => inFlight.TryGetValue(id, out var ahead) && ahead;
 
@@ -88,30 +88,30 @@ internal sealed partial class OutboxDelivery
         }
     }
 
-    /// <summary>Null when the destination may be tried; otherwise how long it refuses.</summary>
+    /// <summary>Returns null if the destination may be tried, or else the time until its circuit breaker allows a probe.</summary>
     public TimeSpan? MustWait(string destination) => breakers.Wait(destination);
 
-    /// <summary>Destinations that are not tried at the moment, because they refused.</summary>
+    /// <summary>The destinations whose circuit breaker is open.</summary>
     public IReadOnlyCollection<string> Refusing => [.. breakers.Open];
 
-    /// <summary>No more rows will be delivered: the loop of <see cref="DeleteDeliveredAsync"/> ends when it has removed the last.</summary>
+    /// <summary>Signals the end of deliveries. <see cref="DeleteDeliveredAsync"/> returns after it has deleted the last row.</summary>
     public void Complete() => delivered.Writer.TryComplete();
 
-    /// <summary>The broker has the row's message; the row goes, together with others.</summary>
+    /// <summary>Records that the broker has confirmed the row's message, and queues the row for batched cleanup.</summary>
     public void Sent(OutboxRow row) =>
-        // Plain MassTransit in memory: a command's row stays until its receiver has committed; nobody settles an event.
+        // With MassTransit's in-memory transport, a command's row remains until its receiver commits. No receiver deletes an event's row.
         delivered.Writer.TryWrite((row, Stays: embedded ? row.Message.Mandatory : IsOwnTimer(row.Message)));
 
     /// <summary>
-    /// A timer of a run or a ballot, whose next decision removes its row. Until then it is sent again now and then: without it nothing might ever wake them after a queue
-    /// was emptied.
+    /// Checks for a timer of a run or ballot, whose next transition deletes the row. Until then the timer is resent periodically; otherwise a
+    /// purged queue could leave the run or ballot waiting forever.
     /// </summary>
     public static bool IsOwnTimer(OutgoingMessage message) =>
         message is { Token: not null, MessageType: "run.timer-due.v1" or "ballot.timer-due.v1" };
 
     private static readonly TimeSpan TimerAgain = TimeSpan.FromMinutes(2);
 
-    /// <summary>The rows go now.</summary>
+    /// <summary>Deletes the rows immediately.</summary>
     public async Task RemoveNowAsync(IReadOnlyList<long> ids)
     {
         await BestEffort(() => RemoveAsync(ids)).ConfigureAwait(false);
@@ -121,10 +121,10 @@ internal sealed partial class OutboxDelivery
         }
     }
 
-    /// <summary>The row's message has arrived; the row goes.</summary>
+    /// <summary>Queues the row of a delivered message for deletion.</summary>
     public void Confirmed(OutboxRow row) => delivered.Writer.TryWrite((row, Stays: false));
 
-    /// <summary>Waits until what is being sent has an answer, one publish deadline at most.</summary>
+    /// <summary>Waits until all sends in flight have ended, for at most one publish timeout.</summary>
     public async Task DrainAsync()
     {
         var since = clock.GetTimestamp();
@@ -134,20 +134,18 @@ internal sealed partial class OutboxDelivery
         }
     }
 
-    /// <summary>
-    /// Sends one row; true when the broker has it, and the row is to be removed. Whatever went wrong is written down; nothing is thrown.
-    /// </summary>
+    /// <summary>Sends one row. Returns true if the broker confirmed it, so that the row can be deleted. Failures are recorded, not thrown.</summary>
     /// <param name="row">A row this instance holds.</param>
     /// <param name="since">When it was committed or claimed.</param>
-    /// <param name="sentAgain">It may have been sent before: the receiver is told to ask its inbox first.</param>
-    /// <param name="cancellationToken">The process ends.</param>
+    /// <param name="sentAgain">Whether it may have been sent before, in which case a header tells the receiver to check its inbox first.</param>
+    /// <param name="cancellationToken">Signals process shutdown.</param>
     public async Task<bool> DeliverAsync(OutboxRow row, long since, bool sentAgain, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref sending);
         try
         {
             var message = sentAgain ? SentAgain(row.Message) : row.Message;
-            // The transport does not always honour its token: the deadline is ours.
+            // The transport does not always honour its cancellation token, so enforce the timeout here.
             await sender
                 .SendAsync(message, cancellationToken)
                 .WaitAsync(options.PublishTimeout, clock, cancellationToken)
@@ -173,7 +171,7 @@ internal sealed partial class OutboxDelivery
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            // This process ends; the destination is not to blame.
+            // The process is shutting down. This does not count against the destination.
             LetGo(row.Id);
             await BestEffort(() =>
                     store.PostponeAsync(
@@ -225,7 +223,7 @@ internal sealed partial class OutboxDelivery
         await BestEffort(() => store.PostponeAsync([row.Id], reason, delay, counts: true, CancellationToken.None)).ConfigureAwait(false);
     }
 
-    /// <summary>Puts a row aside that does not leave.</summary>
+    /// <summary>Moves a row that will not be sent to the dead letters.</summary>
     public async Task ParkAsync(OutboxRow row, string reason, string detail)
     {
         LogParked(row.Id, row.Message.MessageType, row.Message.Destination, detail);
@@ -234,7 +232,7 @@ internal sealed partial class OutboxDelivery
         await BestEffort(() => ofTeam ? ParkOfTeam() : store.ParkAsync(row.Id, reason, detail, CancellationToken.None))
             .ConfigureAwait(false);
 
-        // With whose it is: a person who tries it again does not become its sender.
+        // Park it with its team header, so that an operator who retries it does not become its sender.
         async Task ParkOfTeam()
         {
             var letter = new ParkedMessage
@@ -250,7 +248,7 @@ internal sealed partial class OutboxDelivery
         }
     }
 
-    /// <summary>On a broker that no host has ever used: what is submitted there waits for one, as for a broker that is away.</summary>
+    /// <summary>Postpones a message for a broker that no host has used yet. It waits for a host as it would for an unavailable broker.</summary>
     private async Task NoHostYet(OutboxRow row)
     {
         if (breakers.Failed(row.Message.Destination, HostLook))
@@ -271,8 +269,8 @@ internal sealed partial class OutboxDelivery
     }
 
     /// <summary>
-    /// Connected, and yet no answer in time: a destination whose cluster has no majority keeps its connections and confirms nothing. It is no refusal and uses up no
-    /// try; the others' messages do not wait for it.
+    /// Handles a missing confirmation on an open connection, as from a queue whose cluster has lost its majority. This is not a rejection and
+    /// uses up no attempt. Messages for other destinations are not delayed.
     /// </summary>
     private async Task Unconfirmed(OutboxRow row, Exception e)
     {
@@ -316,7 +314,7 @@ internal sealed partial class OutboxDelivery
         var (gone, kept) = (new List<long>(2_000), new List<long>());
         while (await delivered.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            // Nobody waits for the removal: a little later it is one statement for many.
+            // No caller waits for the deletion, so linger briefly to delete many rows with one statement.
             await Task.Delay(Linger, clock).ConfigureAwait(false);
             while (gone.Count + kept.Count < 2_000 && delivered.Reader.TryRead(out var entry))
             {
@@ -352,7 +350,7 @@ internal sealed partial class OutboxDelivery
         Failpoint.Hit(Failpoints.Marked);
     }
 
-    /// <summary>What fails here is done again when the row's lease runs out: the receiver's inbox absorbs the second copy.</summary>
+    /// <summary>Runs a store operation and logs a failure. The row is then resent when its lease expires, and the receiver's inbox deduplicates it.</summary>
     public async Task BestEffort(Func<Task> action)
     {
         try
@@ -368,7 +366,7 @@ internal sealed partial class OutboxDelivery
 
     private string? storeFault;
 
-    /// <summary>Told once, until the database has answered: an outage is one event.</summary>
+    /// <summary>Logs a repeated error only once until the database responds again, so that an outage is one log event.</summary>
     private void StoreFailed(Exception e)
     {
         var error = $"{e.GetType().Name}: {e.Message}";
@@ -387,10 +385,10 @@ internal sealed partial class OutboxDelivery
         }
     }
 
-    /// <summary>Whether the transport is connected now; what was stored from then on leaves at its commit again.</summary>
+    /// <summary>Checks whether the transport is connected. Once it is, new messages are again sent directly after their commit.</summary>
     public bool LookForBroker() => !(brokerAway = !sender.IsReady);
 
-    /// <summary>Asks the database until it answers.</summary>
+    /// <summary>Retries a database operation with backoff until it succeeds.</summary>
     public async Task<T> Persistently<T>(Func<Task<T>> action, CancellationToken cancellationToken)
     {
         var delay = TimeSpan.FromMilliseconds(100);

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Delivers what was committed.
-/// 1. A commit hands its rows over. One for an endpoint of this process goes to it in memory; the rest goes to the broker (<see cref="TransportSender"/>), all at the same time, but rows of
-///    an ordered group one after the other.
-/// 2. Confirmed rows are deleted in batches; a row handed over in memory is deleted by its receiver's commit.
-/// 3. What cannot go at once (too much under way, broker away, destination refusing, an older row of the group still pending elsewhere) stays
-///    in the table.
-/// 4. The sweep (<see cref="OutboxSweep"/>) claims what is due: leftovers of a crash, refusals, timers.
+/// Delivers committed messages.
+/// 1. A commit passes its rows to the relay. Rows for local endpoints are delivered in memory. The others go to the broker
+///    (<see cref="TransportSender"/>) concurrently, except that the rows of an ordered group are sent one at a time.
+/// 2. Confirmed rows are deleted in batches. A row delivered in memory is deleted by its receiver's commit.
+/// 3. A row stays in the table if too many are in flight, the broker is unavailable, the destination rejects messages,
+///    or an older row of its group is pending elsewhere.
+/// 4. The sweep (<see cref="OutboxSweep"/>) claims due rows: those left by a crash, rejected messages and timers.
 /// </summary>
 internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
 {
@@ -51,7 +51,7 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
 
     public void Committed(IReadOnlyList<OutboxRow> rows, IReadOnlyList<long> olderPending)
     {
-        // Older rows of the group that went the same way as these are ahead of them; any other must leave first.
+        // Older rows that this relay has already queued will be sent first. Any other older row blocks the new ones.
         var isBlocked = false;
         foreach (var older in olderPending)
         {
@@ -64,7 +64,7 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
             var isOrdered = row.Message is { Ordered: true, GroupId: not null };
             if (isOrdered && stays)
             {
-                // Behind one of this commit that stayed in the table.
+                // An earlier ordered row of this commit stayed in the table, and this one must not overtake it.
                 sweep.LeaveBehind(row.Id);
             }
             else if (isOrdered && isBlocked)
@@ -105,21 +105,21 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
         try
         {
             Task[] loops = [sweep.RunAsync(over.Token), blocked.RunAsync(over.Token), local.KeepAsync(over.Token)];
-            // None ends before the process does: if one does, it failed, and the host hears of it.
+            // A loop ends before shutdown only if it fails, and its exception must reach the host.
             await Task.WhenAny(loops).ConfigureAwait(false);
             await over.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(loops).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested) { }
 
-        // Graceful end: what is under way is confirmed, or its own deadline ends it and it stays in the table.
+        // Graceful shutdown: each message in flight is either confirmed, or times out and stays in the table.
         stopped = true;
         await delivery.DrainAsync().ConfigureAwait(false);
         delivery.Complete();
         await deleting.ConfigureAwait(false);
     }
 
-    /// <summary>Lets a row leave, or wait behind its group's rows; false when it stays in the table.</summary>
+    /// <summary>Sends a row or queues it behind its group's rows. Returns false if it stays in the table.</summary>
     private bool Leave(OutboxRow row, IReadOnlyList<long> olderPending)
     {
         if (stopped || delivery.Count >= options.MaxInFlight)
@@ -139,11 +139,11 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
             return true;
         }
 
-        // First of its group, with older ones that were ahead a moment ago: one that has got stuck since must not be overtaken.
+        // The row is first in its group. Check the older rows again, because one may have failed in the meantime and must not be overtaken.
         return olderPending.All(delivery.IsAhead) ? LeaveNow(row) : Stay(row);
     }
 
-    /// <summary>The row is first of its group, or of none.</summary>
+    /// <summary>Sends a row that is unordered or first in its group.</summary>
     private bool LeaveNow(OutboxRow row)
     {
         while (true)
@@ -173,7 +173,7 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
         }
     }
 
-    // It outlives the commit, and goes on with the rows that other callers put behind this one.
+    // Detached, because the send outlives the commit and continues with rows that other callers queue behind this one.
     private void StartSending(OutboxRow row) => _ = Detached.Invoke(() => SendAsync(row, clock.GetTimestamp()));
 
     private async Task SendAsync(OutboxRow row, long since)
@@ -201,7 +201,7 @@ internal sealed partial class OutboxRelay : DetachedService, IOutboxRelay
         return false;
     }
 
-    /// <summary>Those behind a row that did not leave must not overtake it: the sweep takes them, in order.</summary>
+    /// <summary>Leaves the rows behind an unsent row to the sweep, which sends them in order.</summary>
     private void LetGoBehind(OutboxRow row)
     {
         if (row.Message is { Ordered: true, GroupId: { } group })

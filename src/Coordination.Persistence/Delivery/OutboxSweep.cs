@@ -4,8 +4,8 @@ using System.Threading.Channels;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Claims what is due by moving its due time one lease ahead, so that a dead instance's claim simply runs out, and sends it: leftovers of a crash, refusals,
-/// timers, and what did not fit when it was committed.
+/// Claims and sends due rows: those left by a crash, rejected messages, timers, and rows that could not be sent at commit time. A claim moves
+/// the due time ahead by one lease, so the claim of a dead instance simply expires.
 /// </summary>
 internal sealed class OutboxSweep(
     IOutboxStore store,
@@ -20,17 +20,17 @@ internal sealed class OutboxSweep(
     private readonly Channel<long> leftBehind = Channel.CreateBounded<long>(100_000);
     private readonly SemaphoreSlim wake = new(0, 1);
 
-    // Batches whose last messages have no answer yet.
+    // Batches that still have unconfirmed messages.
     private readonly List<Task> slow = [];
 
-    /// <summary>A destination that answers nothing holds up what is for it, and not the timers behind it for longer than this.</summary>
+    /// <summary>The longest time for which an unresponsive destination delays the rest of the sweep, including timers.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     private const int MostSlow = 8;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>What did not leave at its commit need not wait for its grace time to pass.</summary>
+    /// <summary>Makes a row that was not sent at commit time due without waiting for its grace period.</summary>
     public void LeaveBehind(long id) => leftBehind.Writer.TryWrite(id);
 
     public void TimerStored(TimeSpan delay)
@@ -95,7 +95,7 @@ internal sealed class OutboxSweep(
                     continue;
                 }
 
-                // Others that are due wait for an older one of their group, or have gone back: look again soon, not at once.
+                // Any other due rows wait for an older row of their group or were postponed, so poll again after a short delay.
                 next = Soon;
             }
 
@@ -108,7 +108,7 @@ internal sealed class OutboxSweep(
         }
     }
 
-    /// <summary>It is connected, and not too much of what it was sent waits for an answer.</summary>
+    /// <summary>Checks that the broker is connected and that not too many batches are unconfirmed.</summary>
     private bool BrokerTakesMore()
     {
         slow.RemoveAll(batch => batch.IsCompleted);
@@ -116,8 +116,8 @@ internal sealed class OutboxSweep(
     }
 
     /// <summary>
-    /// What is for endpoints of this process needs no broker, and may have been put off by another process that has none: a run that is cancelled while the broker is
-    /// silent has ended before its agents hear of anything else. A look at the table that takes long is made more rarely.
+    /// Delivers rows for local endpoints, which need no broker, even if another process postponed them because it has none. A run that is
+    /// cancelled during a broker outage thus ends before its agents receive anything else. The slower this poll is, the less often it runs.
     /// </summary>
     private async Task SendHereAsync(TimeSpan every, CancellationToken cancellationToken)
     {
@@ -141,10 +141,10 @@ internal sealed class OutboxSweep(
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often it is looked while the broker answers.</summary>
+    /// <summary>The interval of the poll for local rows while the broker is responding.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1);
 
-    /// <summary>Until somebody calls, at most as long as told by the clock given; the semaphore's own timeout would go by the system's.</summary>
+    /// <summary>Waits for a wake-up or a timeout on the injected clock. The semaphore's own timeout would use the system clock.</summary>
     private async Task PauseAsync(TimeSpan atMost, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource(atMost, clock);
@@ -197,7 +197,7 @@ internal sealed class OutboxSweep(
             slow.Add(RemoveAfterAsync(all, sent));
         }
 
-        // Before the next claim looks: rows that are still there would block what lies behind them in their groups.
+        // Delete before the next claim, because remaining rows would block the later rows of their groups.
         await RemoveAsync(sent).ConfigureAwait(false);
     }
 
@@ -228,7 +228,7 @@ internal sealed class OutboxSweep(
         }
     }
 
-    /// <summary>One after the other; after a failure the rest of the group goes back, behind it.</summary>
+    /// <summary>Sends a group's rows in sequence. After a failure, the remaining rows are postponed behind the failed one.</summary>
     private async Task SendChainAsync(
         IReadOnlyList<OutboxRow> chain,
         long since,
@@ -241,7 +241,7 @@ internal sealed class OutboxSweep(
             var row = chain[i];
             if (clock.GetElapsedTime(since) > options.Lease / 2)
             {
-                // What follows would outlive its claim, and what was sent waits for its removal.
+                // The remaining rows would outlast their lease, and the sent ones are waiting to be deleted.
                 await GoBackAsync(chain.Skip(i), "The broker was slow to confirm earlier messages of its group.", TimeSpan.Zero)
                     .ConfigureAwait(false);
                 return;
@@ -249,7 +249,7 @@ internal sealed class OutboxSweep(
 
             if (delivery.Holds(row.Id))
             {
-                // It is on its way here already and only took long: the claim has prolonged its time. What is behind it must not overtake it.
+                // This instance is still delivering the row, and the claim has extended its lease. Later rows must not overtake it.
                 await GoBackAsync(chain.Skip(i + 1), "Waits for an older message of its group.", options.RetryDelay).ConfigureAwait(false);
                 return;
             }
@@ -274,7 +274,7 @@ internal sealed class OutboxSweep(
                 continue;
             }
 
-            // Without a broker there is nobody else to take what an endpoint has no room for.
+            // Without a broker, a message for a full endpoint can only wait.
             var wait = given == HandOverAnswer.Full && local.IsOnlyWay ? options.RetryDelay : delivery.MustWait(row.Message.Destination);
             if (wait is null && await delivery.DeliverAsync(row, since, sentAgain: true, cancellationToken).ConfigureAwait(false))
             {
@@ -290,7 +290,7 @@ internal sealed class OutboxSweep(
                 continue;
             }
 
-            // The failed row itself was written down by its delivery.
+            // DeliverAsync has already recorded the failure of a row that it tried to send.
             delivery.LetGo(row.Id);
             await GoBackAsync(
                     chain.Skip(wait is null ? i + 1 : i),
@@ -302,7 +302,7 @@ internal sealed class OutboxSweep(
         }
     }
 
-    /// <summary>Also when the process ends: rows that keep their lease would hold up their group for everybody.</summary>
+    /// <summary>Postpones claimed rows, even during shutdown, because a leased row would block its group for all instances.</summary>
     private async Task GoBackAsync(IEnumerable<OutboxRow> rows, string why, TimeSpan delay)
     {
         if (rows.Select(row => row.Id).ToList() is { Count: > 0 } ids)

@@ -2,7 +2,7 @@ using MassTransit;
 
 namespace Coordination.Persistence;
 
-/// <summary>The bus tells its observers of a received message after it has acknowledged it.</summary>
+/// <summary>Hits the failpoint after an acknowledgement: the bus notifies receive observers only after it has acknowledged the message.</summary>
 internal sealed class AcknowledgedFailpoint : IReceiveObserver
 {
     public Task PostReceive(ReceiveContext context)

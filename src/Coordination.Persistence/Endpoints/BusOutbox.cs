@@ -8,8 +8,8 @@ using MassTransit.Transports;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Messages sent outside a consumer, for example from a web request: collected in the scope and stored in one transaction with whatever
-/// else is added to <see cref="Work"/>. Nothing leaves when the scope ends without a commit.
+/// The outbox for messages sent outside a consumer, for example from a web request. The scope's messages are stored in one transaction with
+/// everything else that is added to <see cref="Work"/>. Nothing is sent if the scope ends without a commit.
 /// </summary>
 public sealed class BusOutbox(IUnitOfWorkFactory units) : IAsyncDisposable
 {
@@ -18,7 +18,7 @@ public sealed class BusOutbox(IUnitOfWorkFactory units) : IAsyncDisposable
     /// <summary>The scope's unit of work: add statements, or take its transaction for a DbContext with <see cref="IUnitOfWork.GetTransactionAsync"/>.</summary>
     public IUnitOfWork Work => work ??= units.Create();
 
-    /// <summary>Commits the messages and all that was added to <see cref="Work"/>; they leave after it. A later send starts a new unit.</summary>
+    /// <summary>Commits the messages and all changes in <see cref="Work"/>; the messages are sent afterwards. A later send starts a new unit of work.</summary>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         if (work is not { } unit)

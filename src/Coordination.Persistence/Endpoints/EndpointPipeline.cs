@@ -4,11 +4,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Persistence;
 
-/// <summary>What happens to every message that arrives, in order. This list is the pipeline.</summary>
+/// <summary>The pipeline that every incoming message passes through.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class EndpointPipeline
 {
-    /// <summary>The steps in words, as the program prints them.</summary>
+    /// <summary>Descriptions of the pipeline's stages, in order, as the program prints them.</summary>
     public static IReadOnlyList<PipelineStep> Steps { get; } =
     [
         new(
@@ -38,7 +38,7 @@ public static class EndpointPipeline
         endpoint.UsePlainPipeline(context);
     }
 
-    /// <summary>The same without the guard, for messages that are no contracts of ours.</summary>
+    /// <summary>Adds the pipeline without the guard, for messages that are not Coordination contracts.</summary>
     internal static void UsePlainPipeline(this IReceiveEndpointConfigurator endpoint, IBusRegistrationContext context)
     {
         endpoint.ConfigureDeadLetter(pipe => pipe.UseFilter(new ParkSkipped(context.GetRequiredService<Parking>())));
@@ -71,6 +71,6 @@ public static class EndpointPipeline
     }
 }
 
-/// <summary>A step of the consume pipeline in words.</summary>
+/// <summary>The name and description of a stage of the consume pipeline.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PipelineStep(string Name, string What);

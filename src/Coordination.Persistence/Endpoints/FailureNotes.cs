@@ -4,18 +4,18 @@ using MassTransit;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The attempts of the delivery in hand that failed, in memory: a message that succeeds at last leaves nothing, one that succeeds at first has not even this.
-/// Bounded like the list they end in. Not thread safe but for consumers of one message, which fail one after another or together.
+/// Records the failed attempts of the current delivery in memory, with the same bound as the stored list. It is created on the first failure,
+/// and nothing is stored if the message eventually succeeds. Only the consumers of one message share it, and they may fail concurrently.
 /// </summary>
 internal sealed class FailureNotes(TimeProvider clock)
 {
     private readonly List<(int Number, Exception Exception, long At)> notes = [];
     private int count;
 
-    /// <summary>Notes what an attempt threw. Always false, so that it can stand in an exception filter and unwind nothing.</summary>
+    /// <summary>Records an attempt's exception. Always returns false, so that an exception filter can call it without unwinding the stack.</summary>
     public static bool Note(ReceiveContext context, Exception exception, Func<TimeProvider> clock)
     {
-        // The process ends: no failure of the message.
+        // Cancellation at shutdown is not a failure of the message.
         if (!(exception is OperationCanceledException && context.CancellationToken.IsCancellationRequested))
         {
             context.GetOrAddPayload(() => new FailureNotes(clock())).Add(exception);
@@ -37,8 +37,8 @@ internal sealed class FailureNotes(TimeProvider clock)
         }
     }
 
-    /// <summary>What was noted, the oldest first.</summary>
-    /// <param name="keepText">With what handlers' exceptions say, otherwise only their types.</param>
+    /// <summary>Returns the recorded failures, oldest first.</summary>
+    /// <param name="keepText">Whether to include the exception messages in addition to their types.</param>
     public IReadOnlyList<FreshFailure> Read(bool keepText)
     {
         lock (notes)

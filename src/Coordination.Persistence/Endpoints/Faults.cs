@@ -3,11 +3,11 @@ using MassTransit;
 
 namespace Coordination.Persistence;
 
-/// <summary>Sorts exceptions of the pipeline by what helps: wait for the database, try again, or park.</summary>
+/// <summary>Classifies the pipeline's exceptions by remedy: wait for the database, retry, or park the message.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Faults
 {
-    /// <summary>The database is away or overloaded: waiting helps.</summary>
+    /// <summary>Checks whether the database is unavailable or overloaded, so that a later retry can succeed.</summary>
     public static bool IsDatabaseAway(Exception exception) =>
         exception switch
         {
@@ -17,7 +17,7 @@ public static class Faults
             _ => false,
         };
 
-    /// <summary>Two messages met on the same rows: the same work once more will do.</summary>
+    /// <summary>Checks for a concurrency conflict on the same rows, which a retry resolves.</summary>
     public static bool IsConflict(Exception exception) =>
         exception switch
         {

@@ -6,15 +6,15 @@ using MassTransit;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The door of every endpoint, before any handler:
-/// 1. where it comes from and wants answers (<see cref="Provenance"/>);
-/// 2. size, contract, version, JSON and rules of the body;
-/// 3. the envelope: mandatory headers present and well formed, ids the same as in the body;
+/// Validates every incoming message before any handler runs:
+/// 1. its origin and reply addresses (<see cref="Provenance"/>);
+/// 2. the body's size, contract, version, JSON and rules;
+/// 3. the envelope: mandatory headers are present and well formed, and its ids match the body;
 /// 4. whether its sender may send it (<see cref="SenderCheck"/>);
-/// 5. deadline not passed (by the database's clock, and not counting the time of stops) and hops left;
-/// 6. not delivered too often already (a message that kills its handler).
-/// What fails is parked with its reason and acknowledged; only work whose time is over is dropped. The guard itself throws only when the database is away; the broker then keeps the
-/// message.
+/// 5. its deadline (on the database's clock, excluding the duration of stops) and remaining hops;
+/// 6. its redelivery count, to catch a poison message that crashes its handler.
+/// A message that fails is parked with the reason and acknowledged. Only expired messages about a step or vote are dropped.
+/// The guard itself throws only if the database is unavailable; the broker then retains the message.
 /// </summary>
 internal sealed class Guard(
     DatabaseClock clock,
@@ -65,9 +65,7 @@ internal sealed class Guard(
 
     public void Probe(ProbeContext context) => context.CreateFilterScope("guard");
 
-    /// <summary>
-    /// What the database says of the message: its sender may not send it, it has expired, or was delivered too often. The envelope comes back with the deadline of today.
-    /// </summary>
+    /// <summary>Runs the checks that need the database: sender, expiry and redelivery count. Returns the envelope with its current deadline.</summary>
     private async ValueTask<(Envelope Envelope, Problem? Problem)> Verdict(
         ReceiveContext context,
         string contract,
@@ -98,7 +96,7 @@ internal sealed class Guard(
         }
     }
 
-    /// <summary>Work that was held by a stop while its message lay in a queue is not too late. The run keeps the time exactly and ends what is.</summary>
+    /// <summary>Extends the deadline by the duration of stops since the message was sent. The run enforces the exact deadline itself.</summary>
     private async ValueTask<Envelope> TodayAsync(Envelope envelope, CancellationToken cancellationToken) =>
         moved is not null
         && envelope.Deadline is { } deadline
@@ -142,8 +140,8 @@ internal sealed class Guard(
     private const string DeadlinePath = "headers." + EnvelopeHeaders.Deadline;
 
     /// <summary>
-    /// Orders and answers about a step or a vote. Its run or ballot keeps the time itself and has gone on: there is nothing for a person to decide, and after a night
-    /// without workers there would be a letter for each.
+    /// Recognizes commands and replies about a step or vote. Their run or ballot enforces the deadline and has moved on, so an operator has
+    /// nothing to decide. Parking them would create one dead letter each after a night without workers.
     /// </summary>
     private static bool IsOfWork(string contract) =>
         contract.StartsWith("step.", StringComparison.Ordinal) || contract is "ballot.request-vote.v1" or "ballot.cast-vote.v1";
@@ -164,17 +162,17 @@ internal sealed class Guard(
     }
 }
 
-/// <summary>What the guard lets through.</summary>
+/// <summary>Settings for the validation of incoming messages.</summary>
 public sealed class GuardOptions
 {
     public ContractLimits Limits { get; set; } = ContractLimits.Default;
 
-    /// <summary>Deliveries of one message after its first that never came to an end. Default 20: a killed process brings back innocent ones too.</summary>
+    /// <summary>The maximum number of redeliveries of a message. The default is 20, because a crash also causes healthy messages to be redelivered.</summary>
     public int MaxRedeliveries { get; set; } = 20;
 
     /// <summary>
-    /// Keeps with a dead letter, for operators, what the exceptions of handlers said, up to 500 characters of each. Default false: it may hold secrets, so only
-    /// types are kept, and the log has the rest.
+    /// Whether a dead letter stores up to 500 characters of each handler exception's message, for operators. The default is false, because the
+    /// text may contain secrets: only exception types are stored, and the log has the rest.
     /// </summary>
     public bool KeepExceptionText { get; set; }
 
@@ -185,23 +183,21 @@ public sealed class GuardOptions
     public bool RequireUserId { get; set; }
 
     /// <summary>
-    /// Broker users that may send a contract, by its id such as <c>step.completed.v1</c>. A contract that is not in it is taken from every user. Name
-    /// the users of all hosts and agents that send it, also for dead letters that are tried again.
+    /// The broker users that may send a contract, keyed by contract id such as <c>step.completed.v1</c>. Any user may send an unlisted contract.
+    /// List the users of all hosts and agents that send it, including those that resend it when a dead letter is retried.
     /// </summary>
     public Dictionary<string, List<string>> UsersByContract { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Refuses what comes from a user of the broker, or was written by a role of the database, that is neither a host's nor a team's (<c>coordination teams</c>). Default false,
-    /// so that agents from before there were teams go on until each has its own. Switch it on then.
+    /// Rejects messages from a broker user or database role that belongs to neither a host nor a team (<c>coordination teams</c>). The default
+    /// is false, so that agents that predate teams keep working. Enable it once every agent has a team.
     /// </summary>
     public bool OnlyTeams { get; set; }
 
-    /// <summary>
-    /// Users of the broker and roles of the database that hosts have, where they are others than this process'. Only <see cref="OnlyTeams"/> asks for them.
-    /// </summary>
+    /// <summary>The broker users and database roles of hosts, if they differ from this process's. Used only with <see cref="OnlyTeams"/>.</summary>
     public IList<string> Hosts { get; } = [];
 
-    /// <summary>This process' own user of the broker.</summary>
+    /// <summary>This process's broker user.</summary>
     internal string? OwnUser { get; set; }
 
     /// <summary>Whether <see cref="OnlyTeams"/> refuses this broker user or database role.</summary>

@@ -4,8 +4,8 @@ using MassTransit;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A receive endpoint some part of the program wants: resolved from the container when the bus is made, so it may be registered before or
-/// after <c>AddCoordination</c>. The pipeline around it (guard, parking, retry, unit of work) is the same for all.
+/// Declares a receive endpoint. It is resolved from the container when the bus is created, so it may be registered before or after
+/// <c>AddCoordination</c>. All endpoints share the same pipeline (guard, dead letters, retry, unit of work).
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEndpointContribution
@@ -19,15 +19,15 @@ public interface IEndpointContribution
     /// <summary>Unacknowledged messages the broker may send ahead.</summary>
     int PrefetchCount { get; }
 
-    /// <summary>Messages are contracts of ours and go through the guard; false for the messages of a plain MassTransit program.</summary>
+    /// <summary>Whether the messages are Coordination contracts, which the guard validates. False for a plain MassTransit program.</summary>
     bool IsGuarded => true;
 
-    /// <summary>It takes the orders of an agent type by claims in the database.</summary>
+    /// <summary>Whether the endpoint accepts an agent type's commands by claiming them in the database.</summary>
     bool TakesClaims => false;
 
     /// <summary>
-    /// Handling this contract changes nothing but the database, through the unit of work, and calls nobody: it may begin before the message's sender has committed, and be committed
-    /// with it.
+    /// Whether this contract's handler only changes the database through the unit of work, and makes no external call. It may then start before
+    /// the message's sender has committed, and commit together with it.
     /// </summary>
     internal bool BeginsEarly(string contract) => false;
 

@@ -42,7 +42,7 @@ internal static class MessageCapture
             ResponseAddress = context.ResponseAddress?.ToString(),
             FaultAddress = context.FaultAddress?.ToString(),
             GroupId = context.CorrelationId,
-            // A published event nobody listens to is no error; a command without a queue is.
+            // An event without subscribers is not an error, but a command without a queue is.
             Mandatory = context is not MessageSendContext<T> { IsPublish: true },
             Delay = context.Delay > TimeSpan.Zero ? context.Delay : null,
             Token = context.ScheduledMessageId,

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Persistence;
 
-/// <summary>What agents may still do in another's name: said in the log at each start of a host, and on the page. Where one process has everything to itself there is nothing to say.</summary>
+/// <summary>Warns while agents can impersonate others, in the host's log at each start and on the monitoring page. Embedded mode needs no warning.</summary>
 internal sealed partial class OpenDoor(
     KnownTeams teams,
     GuardOptions options,
@@ -14,7 +14,7 @@ internal sealed partial class OpenDoor(
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(1);
     private volatile string? what;
 
-    /// <summary>For a person, as of the last minute; null where each team is kept to its own.</summary>
+    /// <summary>The warning, refreshed every minute, or null if each team is restricted to its own rights.</summary>
     public string? What => what;
 
     public static string? Of(int teams, bool onlyTeams) =>
@@ -45,7 +45,7 @@ internal sealed partial class OpenDoor(
             }
             catch (Exception error) when (error is not OperationCanceledException)
             {
-                // The database is away: others say so, and in a minute it is looked again.
+                // The database is unavailable. Other components report that, and the next poll is in a minute.
             }
         } while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
     }

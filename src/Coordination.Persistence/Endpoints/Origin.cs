@@ -6,13 +6,13 @@ namespace Coordination.Persistence;
 /// <summary>Where a delivery comes from: what the broker attests, and what a host has added.</summary>
 internal sealed record Origin
 {
-    /// <summary>Begins the author of a message that came by a <see cref="Detour"/>.</summary>
+    /// <summary>The prefix of the author of a message that came by a <see cref="Detour"/>.</summary>
     public const string Route = "the route through ";
 
     /// <summary>The broker user who published it, or <see cref="Team.Anonymous"/>; null if it was handed over inside this process.</summary>
     public string? Publisher { get; init; }
 
-    /// <summary>The exchange or queue of another agent type through which it came. That type's team can have made the route.</summary>
+    /// <summary>The exchange or queue of another agent type that the message passed through. That type's team may have created the route.</summary>
     public string? Detour { get; init; }
 
     /// <summary>The value of <see cref="Team.Header"/>.</summary>
@@ -21,7 +21,7 @@ internal sealed record Origin
     /// <summary>The value of <see cref="Team.AuthorHeader"/>.</summary>
     public string? Author { get; init; }
 
-    /// <summary>The login of the team that it comes from; null where it comes from none.</summary>
+    /// <summary>The login of the sending team, or null if no team sent the message.</summary>
     public string? TeamLogin => Publisher is { } user && Team.IsLogin(user) ? user : SentBy;
 
     public static Origin Of(ReceiveContext context)
@@ -38,7 +38,7 @@ internal sealed record Origin
             Publisher = publisher,
             Detour = delivery is null ? null : DetourOf(delivery, Wire.EndpointOf(context.InputAddress.ToString())),
             SentBy = Header(Team.Header),
-            // A team that publishes a message is its author, whoever the message names.
+            // A team that publishes a message is its author, regardless of the header.
             Author = publisher is not null && Team.IsLogin(publisher) ? null : Header(Team.AuthorHeader),
         };
     }

@@ -4,8 +4,8 @@ using MassTransit.Scheduling;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// MassTransit's scheduler on the outbox: a scheduled message is an outbox row with a due time. Inside a consumer it commits or vanishes
-/// with the unit of work.
+/// Implements MassTransit's scheduler on the outbox: a scheduled message is an outbox row with a due time. Inside a consumer, it is committed or
+/// rolled back with the unit of work.
 /// </summary>
 internal sealed class OutboxScheduleProvider(ISendEndpointProvider endpoints, IUnitOfWork? work, ITimers timers) : IScheduleMessageProvider
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Persistence;
 
-/// <summary>Puts a message that arrived aside, with its reason, instead of dropping or repeating it.</summary>
+/// <summary>Stores a received message as a dead letter with its reason, instead of dropping or redelivering it.</summary>
 internal sealed partial class Parking(
     IDeadLetters deadLetters,
     GuardOptions options,
@@ -25,7 +25,7 @@ internal sealed partial class Parking(
     {
         if (Arrival.Of(context).Early is not null)
         {
-            // Its sender may not commit. When it has, the message comes again.
+            // The sender has not committed yet and may never do so. If it does, the message is delivered again.
             return;
         }
 
@@ -33,7 +33,7 @@ internal sealed partial class Parking(
         var headers = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in context.TransportHeaders.GetAll())
         {
-            // The transport's own notes of this one delivery are not part of the message.
+            // The transport's headers about this delivery are not part of the message.
             if (!key.StartsWith("RabbitMQ-", StringComparison.Ordinal) && Convert.ToString(value, CultureInfo.InvariantCulture) is { } text)
             {
                 headers[key] = text;
@@ -78,7 +78,7 @@ internal sealed partial class Parking(
         LogParked(message.MessageId, message.MessageType, endpoint, reason, detail);
     }
 
-    /// <summary>Says that a message was let go: whoever it concerns knows without it.</summary>
+    /// <summary>Logs and counts an expired message that is dropped. Its run or ballot detects the timeout without it.</summary>
     public void Dropped(ReceiveContext context, string contract, string detail)
     {
         if (Arrival.Of(context).Early is not null)
@@ -91,18 +91,18 @@ internal sealed partial class Parking(
     }
 
     /// <summary>
-    /// Before a message goes back to the broker, whatever the database's reason: without the pause it would come straight back, and a quorum queue
-    /// drops what was returned too often.
+    /// Delays a message's return to the broker after any database failure. Otherwise it would be redelivered immediately, and a quorum queue
+    /// drops a message that is returned too often.
     /// </summary>
     public Task PauseAsync(ReceiveContext context) => Task.Delay(TimeSpan.FromSeconds(1), clock, context.CancellationToken);
 
-    /// <summary>What a handler failed with; without any, it was refused before one ran.</summary>
+    /// <summary>Returns the handler's failures or, if no handler ran, the rejection as a single failure.</summary>
     private IReadOnlyList<FreshFailure> Failures(ReceiveContext context, string reason, string detail) =>
         context.TryGetPayload<FailureNotes>(out var notes)
             ? notes.Read(options.KeepExceptionText)
             : [new FreshFailure(1, reason, null, FailureText.Of(detail), TimeSpan.Zero)];
 
-    // Text of strangers: PostgreSQL takes every character but this one.
+    // The text is untrusted, and PostgreSQL cannot store the NUL character.
     private static string Storable(string text) => text.Replace('\0', '\uFFFD');
 
     private static Guid? Id(string? text) => Guid.TryParse(text, out var id) ? id : null;
@@ -114,7 +114,7 @@ internal sealed partial class Parking(
     private partial void LogParked(Guid messageId, string type, string endpoint, string reason, string detail);
 }
 
-/// <summary>The end of the line for a message whose handler failed for good: parked under a code and an id, the exception goes to the log only.</summary>
+/// <summary>Parks a message whose handler failed permanently, with a reason code and an incident id. The full exception goes only to the log.</summary>
 internal sealed partial class ParkFaulted(Parking parking, TimeProvider clock, ILogger<ParkFaulted> logger)
     : IFilter<ExceptionReceiveContext>
 {
@@ -127,14 +127,14 @@ internal sealed partial class ParkFaulted(Parking parking, TimeProvider clock, I
 
         if (Faults.IsDatabaseAway(context.Exception))
         {
-            // Not the message's fault: back to the broker, after a pause.
+            // The message is not at fault, so return it to the broker after a pause.
             await parking.PauseAsync(context).ConfigureAwait(false);
             throw context.Exception;
         }
 
         if (context.CancellationToken.IsCancellationRequested && context.Exception.GetBaseException() is OperationCanceledException)
         {
-            // The process ends. MassTransit itself gives back only what was cancelled by this very token, not by one linked to it.
+            // The process is shutting down. MassTransit requeues a message only if this exact token cancelled it, not a linked one.
             throw context.Exception;
         }
 
@@ -176,7 +176,7 @@ internal sealed partial class ParkFaulted(Parking parking, TimeProvider clock, I
     private partial void LogFaulted(Exception exception, string incident, string endpoint);
 }
 
-/// <summary>A known message at an endpoint that does not take it.</summary>
+/// <summary>Parks a known message that arrived at an endpoint without a handler for it.</summary>
 internal sealed class ParkSkipped(Parking parking) : IFilter<ReceiveContext>
 {
     public Task Send(ReceiveContext context, IPipe<ReceiveContext> next) =>

@@ -5,15 +5,15 @@ using MassTransit;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Where a message comes from and where it wants answers sent, before its body is looked at. Contracts name nobody to answer to: an address the sender
-/// chose is an order to write for it to a place it may not reach, so the message is refused instead of being handled without. Who sent it is the
-/// <c>user-id</c> property, which the broker compares with the connection; everything else that names a sender is free text.
+/// Checks a message's origin and reply addresses before its body is read. Contracts have no reply address. A sender could use one to make the
+/// receiver write to a destination that the sender may not reach, so such a message is rejected. Only the <c>user-id</c> property identifies the
+/// sender, because the broker verifies it against the connection. Any other sender field is unverified text.
 /// </summary>
 internal static class Provenance
 {
     private static readonly string[] Addresses = [MessageHeaders.ResponseAddress, MessageHeaders.FaultAddress];
 
-    /// <summary>What is wrong; null when nothing is.</summary>
+    /// <summary>Returns the problem, or null if there is none.</summary>
     public static Problem? Check(ReceiveContext context, string? contractId, GuardOptions options)
     {
         // Another content type would be read by another deserializer than the one that was checked.
@@ -32,7 +32,7 @@ internal static class Provenance
 
         if (context.TryGetPayload<Arrival>(out var arrival) && arrival.HandedOver is not null)
         {
-            // Handed over inside the process, from the outbox: the database has said who wrote it there.
+            // The message was delivered in process from the outbox, where the database attests its writer.
             return null;
         }
 
@@ -52,7 +52,7 @@ internal static class Provenance
                 : null;
         }
 
-        // Teams have a list of their own, which is asked next.
+        // Teams have their own rights, which SenderCheck verifies next.
         return allowed is null || allowed.Contains(user, StringComparer.Ordinal) || Team.IsLogin(user)
             ? null
             : Found(ReasonCode.SenderMismatch, "properties.user-id", $"is a user that may not send {contractId}.");

@@ -12,7 +12,7 @@ internal enum SqlError
     /// <summary>The database is unavailable or overloaded, so waiting helps.</summary>
     Unavailable,
 
-    /// <summary>Another transaction met the same rows, so a retry helps.</summary>
+    /// <summary>A concurrent transaction touched the same rows, so a retry helps.</summary>
     Conflict,
 
     /// <summary>The database or its driver cannot store one of the values. Other values would succeed.</summary>

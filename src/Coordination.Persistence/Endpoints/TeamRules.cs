@@ -3,10 +3,10 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Persistence;
 
-/// <summary>What a team may send, by <see cref="MessageRights"/> and by what the message says of itself. Whose run or step it is about, its receiver knows.</summary>
+/// <summary>Checks what a team may send, using <see cref="MessageRights"/> and the message's content. The receiver checks who owns the run or step.</summary>
 internal static class TeamRules
 {
-    /// <summary>Why it may not; null when it may.</summary>
+    /// <summary>Returns the reason why the team may not send the message, or null if it may.</summary>
     public static Problem? Refusal(Team team, MessageRight right, object message, Envelope envelope)
     {
         if (!Is(team, right.Senders))
@@ -67,7 +67,7 @@ internal static class TeamRules
     private const int MaxHeaders = 32_000;
     private const int HeaderOverhead = 2;
 
-    /// <summary>Whose work a team's message is about: its team's tenant, where it names none.</summary>
+    /// <summary>Returns the tenant of a team's message, which defaults to the team's tenant.</summary>
     public static string TenantOf(Team team, Envelope envelope) =>
         envelope.Tenant == Envelope.DefaultTenant ? team.Tenant : envelope.Tenant;
 
@@ -78,7 +78,7 @@ internal static class TeamRules
     private static bool Is(Team team, MessageSenders senders) =>
         senders.HasFlag(MessageSenders.Program)
         || senders.HasFlag(MessageSenders.Submitter)
-        // A voter may be asked for a step, too.
+        // A voter may also execute steps.
         || (senders.HasFlag(MessageSenders.Agent) && team.Types.Any())
         || (senders.HasFlag(MessageSenders.Voter) && team.Voters.Count > 0)
         || (senders.HasFlag(MessageSenders.Person) && team.ForPeople);

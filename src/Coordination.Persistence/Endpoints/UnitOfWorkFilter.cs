@@ -10,13 +10,12 @@ namespace Coordination.Persistence;
 public sealed class CoordinationOutbox;
 
 /// <summary>
-/// One message, one unit of work:
-/// 1. the first delivery of a message goes straight to the handler: the inbox row is inserted with the commit and decides there. One that was delivered before
-///    asks the inbox first; one that has met others on its rows again and again has a transaction of its own, with row locks;
-/// 2. run the handler, which adds its writes and messages;
-/// 3. commit all in one round trip, with whoever commits at the moment; the messages leave after it;
-/// 4. seen before? nothing is committed; acknowledge and count.
-/// Anything thrown on the way leaves nothing behind.
+/// Handles each message in one unit of work. An exception at any point leaves no changes behind.
+/// 1. A first delivery goes straight to the handler, and the inbox insert at commit detects a duplicate. A redelivery checks the
+///    inbox first. After repeated conflicts, the message gets a separate transaction with row locks.
+/// 2. The handler runs and adds its writes and messages.
+/// 3. Everything commits in one round trip, grouped with concurrent commits. The messages are sent afterwards.
+/// 4. For a duplicate, nothing is committed; the message is acknowledged and counted.
 /// </summary>
 internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvider services, PersistenceMetrics metrics)
     : IOutboxContextFactory<CoordinationOutbox>
@@ -30,11 +29,11 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
         var arrival = Arrival.Of(context.ReceiveContext);
         if (arrival.Early is not null && options is UnitOfWorkOptions { IsShared: true })
         {
-            // The first of several consumers would take the message with it: for all of them it comes after its sender's commit.
+            // With several consumers, the first to join would consume the message alone. All of them receive it after the sender's commit instead.
             return;
         }
 
-        // Handed over to more than one consumer its row goes when the last has ended, not with the first commit.
+        // If several consumers share a handed-over message, its row is deleted after the last one, not by the first commit.
         var isShared = options is UnitOfWorkOptions { IsShared: true } && arrival.HandedOver is not null;
         var key = new InboxKey(options.ConsumerId, messageId)
         {
@@ -64,7 +63,7 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
             catch (DuplicateMessageException) { }
             catch (Exception) when (!alone && arrival.Early is null)
             {
-                // A second copy finds a state that has moved on and may fail on it; that is no failure of the message.
+                // A duplicate may fail because the state has moved on. That is not a failure of the message.
                 await work.DisposeAsync().ConfigureAwait(false);
                 if (!await IsHandledAsync(key, context.CancellationToken).ConfigureAwait(false))
                 {
@@ -96,19 +95,19 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
         }
         catch (Exception error) when (arrival.Early is not null && error is not OutOfMemoryException)
         {
-            // Nothing has happened: it comes again after its sender's commit.
+            // Nothing was committed, and the message is delivered again after its sender's commit.
         }
         catch (Exception e)
             when (FailureNotes.Note(context.ReceiveContext, e, () => services.GetService<TimeProvider>() ?? TimeProvider.System))
         {
-            // Noted for the dead letter it may become, and thrown on.
+            // The exception filter records the failure for a possible dead letter, and the exception propagates.
             throw;
         }
     }
 
     /// <summary>
-    /// Tries that build on what was read without locks and commit with others: within a process they do not meet on a row. Later ones lock what they read, so
-    /// that they get through between other processes.
+    /// The number of retries that read without locks and use group commit; these do not conflict within one process. Later retries lock the rows
+    /// they read, so that they succeed despite other processes.
     /// </summary>
     private const int OptimisticRetries = 2;
 
@@ -128,7 +127,7 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
     private static async Task AcknowledgeTooEarlyAsync(Delivery delivery)
     {
         await delivery.Complete().ConfigureAwait(false);
-        // The broker has it by then, and a kill finds more than one message in this state.
+        // Wait, so that the acknowledgement reaches the broker and a kill catches several messages in this state.
         await Task.Delay(TimeSpan.FromMilliseconds(250)).ConfigureAwait(false);
         Failpoint.Hit(Failpoints.BeforeCommit);
     }

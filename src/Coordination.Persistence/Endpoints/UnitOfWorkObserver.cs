@@ -54,10 +54,10 @@ internal sealed class UnitOfWorkObserver(IReceiveEndpointConfigurator endpoint, 
     }
 }
 
-/// <summary>One consumer or saga of an endpoint and one type of message.</summary>
+/// <summary>The options for one consumer or saga of an endpoint and one message type.</summary>
 internal sealed class UnitOfWorkOptions(Type message) : OutboxConsumeOptions
 {
-    /// <summary>Another consumer of the endpoint takes the same message: it is not done when this one's unit of work has committed.</summary>
+    /// <summary>Whether another consumer of the endpoint handles the same message, so that this one's commit does not complete it.</summary>
     public bool IsShared { get; set; }
 
     public bool MeetsIn(UnitOfWorkOptions other) => message.IsAssignableFrom(other.Message) || other.Message.IsAssignableFrom(message);

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Persistence;
 
-/// <summary>Unhealthy when the oldest due row waits too long or the database does not answer or takes no changes; degraded when a
-/// destination takes no messages or dead letters are open.</summary>
+/// <summary>Reports unhealthy if the oldest due row has waited too long, or the database is unresponsive or read-only. Reports degraded if a
+/// destination rejects messages or dead letters are open.</summary>
 internal sealed class OutboxHealth(IOutboxStore store, OutboxDelivery delivery) : IHealthCheck
 {
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(60);

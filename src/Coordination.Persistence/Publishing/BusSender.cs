@@ -30,7 +30,7 @@ internal sealed class BusSender(IBusControl bus, bool embedded)
         }
     }
 
-    /// <summary>Stands for any stored message; only the bytes travel.</summary>
+    /// <summary>A placeholder type for any stored message; only the stored bytes are sent.</summary>
     private sealed class StoredMessage;
 
     private sealed class StoredMessagePipe(OutgoingMessage message, bool embedded) : IPipe<SendContext<StoredMessage>>

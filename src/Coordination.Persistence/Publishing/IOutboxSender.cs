@@ -6,13 +6,13 @@ namespace Coordination.Persistence;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOutboxSender
 {
-    /// <summary>False while the transport is not connected: nothing is tried then.</summary>
+    /// <summary>False while the transport is not connected. No send is attempted then.</summary>
     bool IsReady { get; }
 
-    /// <summary>Throws <see cref="UndeliverableException"/> when the broker answered and refused; anything else counts as not reachable.</summary>
+    /// <summary>Sends a message. Throws <see cref="UndeliverableException"/> if the broker rejects it; any other exception means it is unreachable.</summary>
     Task SendAsync(OutgoingMessage message, CancellationToken cancellationToken);
 }
 
-/// <summary>The broker answered and did not take the message: it cannot be routed, or the queue is full.</summary>
+/// <summary>The broker rejected the message, because it cannot be routed or the queue is full.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UndeliverableException(string reason, Exception? inner = null) : Exception(reason, inner);

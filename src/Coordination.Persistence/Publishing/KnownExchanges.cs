@@ -3,7 +3,7 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Coordination.Persistence;
 
-/// <summary>Which exchanges exist, asked once per connection; one that is missing is asked for again after a while. Nothing is ever created.</summary>
+/// <summary>Caches per connection which exchanges exist, and checks a missing one again after a while. It never creates an exchange.</summary>
 internal sealed class KnownExchanges(TimeProvider clock)
 {
     private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
@@ -17,7 +17,7 @@ internal sealed class KnownExchanges(TimeProvider clock)
 
     private async Task<bool> AskAsync(IConnection connection, string exchange, CancellationToken cancellationToken)
     {
-        // A channel of its own: the broker closes it when the answer is no.
+        // Use a separate channel, because the broker closes it if the exchange does not exist.
         await using var channel = await connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         try
         {
@@ -28,7 +28,7 @@ internal sealed class KnownExchanges(TimeProvider clock)
         }
         catch (OperationInterruptedException answer) when (answer.ShutdownReason?.ReplyCode == 403)
         {
-            // Looking takes a permission that publishing does not.
+            // A passive declare needs a permission that publishing does not, so assume that the exchange exists.
             there.Add(exchange);
             return true;
         }

@@ -5,18 +5,18 @@ using RabbitMQ.Client;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Publishes on one channel, which is opened for the first message, without waiting for one confirm before the next message: all that is under way shares the
-/// broker's flushes. The client's own tracking is off, because it costs a task and a header per message; sequence numbers are kept here.
-/// 1. A message waits in a queue; 2. its exchange is looked up once (a publish to one that is missing would close the channel and make the
-/// outcome of all others unknown); 3. it is published, mandatory where it must arrive; 4. a confirm completes it, a return or a negative
-/// confirm refuses it, a lost channel leaves its outcome unknown.
-/// The broker closes the channel for a message it does not even look at (too large, not allowed) and does not say which one it was. What was under way then is
-/// published one at a time until the guilty one is known.
+/// Publishes on one channel, which is opened for the first message. Confirms are pipelined, so all messages in flight share the broker's flushes.
+/// The lane tracks sequence numbers itself, because the client's tracking costs a task and a header per message.
+/// 1. A queued message's exchange is looked up once: publishing to a missing one would close the channel and make all other outcomes unknown.
+/// 2. The message is published, with the mandatory flag if it must be routed.
+/// 3. A confirm completes it, a return or a nack rejects it, and a lost channel leaves its outcome unknown.
+/// The broker closes the channel for a message that is too large or not permitted, without identifying the message.
+/// The messages that were in flight are then published one at a time until the offending one is found.
 /// </summary>
-/// <param name="connection">The lane ends with it.</param>
-/// <param name="suspects">Messages that were under way when the broker closed their channel, also on an earlier connection.</param>
-/// <param name="user">Whom the broker knows this process as.</param>
-/// <param name="clock">Ends the wait for a suspect's answer.</param>
+/// <param name="connection">The connection, whose end also ends the lane.</param>
+/// <param name="suspects">The messages that were in flight when the broker closed their channel, on this or an earlier connection.</param>
+/// <param name="user">This process's broker user.</param>
+/// <param name="clock">Times the wait for a suspect's confirm.</param>
 internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<Guid, bool> suspects, string? user, TimeProvider clock)
 {
     private static readonly TimeSpan LongestAlone = TimeSpan.FromSeconds(5);
@@ -24,10 +24,10 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
     private readonly KnownExchanges exchanges = new(clock);
     private volatile PublishSession? session;
 
-    /// <summary>Confirms and refusals so far.</summary>
+    /// <summary>The number of acks and nacks so far.</summary>
     public long Answers => session?.Answers ?? 0;
 
-    /// <summary>The broker owes an answer.</summary>
+    /// <summary>Whether any publish is unconfirmed.</summary>
     public bool IsOwed => session is { IsOwed: true };
 
     public Task PublishAsync(string exchange, OutgoingMessage message)
@@ -36,9 +36,9 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         return waiting.Writer.TryWrite(publishing) ? publishing.Done : Task.FromException(new BrokerLostException());
     }
 
-    /// <summary>Works until it is ended or its channel is lost. The channel is closed with the connection: one that hangs would not answer.</summary>
-    /// <param name="over">Ends it, and is cancelled when its channel is lost.</param>
-    /// <param name="ending">Called before any message fails: whoever hears of that must not blame its destination.</param>
+    /// <summary>Publishes until cancelled or the channel is lost. The channel closes with the connection, because a hung one would not respond.</summary>
+    /// <param name="over">Stops the lane. The lane cancels it when its channel is lost.</param>
+    /// <param name="ending">Called before any message fails, so that callers do not attribute the failure to the destination.</param>
     public async Task RunAsync(CancellationTokenSource over, Action ending)
     {
         var (channel, inHand) = (default(IChannel), default(Publishing));
@@ -89,7 +89,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         return channel;
     }
 
-    /// <summary>False when it has been told that there is no such exchange.</summary>
+    /// <summary>Checks that the exchange exists. If not, it fails the publish and returns false.</summary>
     private async Task<bool> IsKnownAsync(Publishing publishing, CancellationToken over)
     {
         try
@@ -103,7 +103,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         }
         catch (Exception error) when (connection.IsOpen && error is not (OperationCanceledException or OutOfMemoryException))
         {
-            // No name for an exchange, or one that may not be asked for.
+            // The exchange name is invalid, or the lookup is not permitted.
             publishing.Fail(new UndeliverableException(error.Message, error));
         }
 
@@ -136,7 +136,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         }
         catch (Exception error) when (channel.IsOpen && error is not (OperationCanceledException or OutOfMemoryException))
         {
-            // It cannot be put into a frame. The client has counted it or not: the numbers hold no longer, and the channel is made anew.
+            // The message cannot be framed. The client may have consumed a sequence number, so the channel must be recreated.
             publishing.Fail(new UndeliverableException(error.Message, error));
             throw;
         }
@@ -151,7 +151,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
         }
     }
 
-    /// <summary>The broker has closed the channel because of one of these.</summary>
+    /// <summary>Marks the messages as suspects, because one of them made the broker close the channel. A single suspect is rejected.</summary>
     private void Accuse(List<Publishing> left, string reason)
     {
         if (left.Count == 1)
@@ -184,7 +184,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
             properties.CorrelationId = correlation.ToString();
         }
 
-        // The broker closes the channel of whoever claims to be another: receivers can rely on it.
+        // Receivers can trust this property, because the broker closes the channel of a publisher that claims to be another user.
         if (user is not null)
         {
             properties.UserId = user;

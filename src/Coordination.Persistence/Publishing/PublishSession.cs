@@ -3,7 +3,7 @@ using RabbitMQ.Client.Events;
 
 namespace Coordination.Persistence;
 
-/// <summary>One channel: what is under way on it.</summary>
+/// <summary>Tracks the unconfirmed publishes of one channel.</summary>
 internal sealed class PublishSession
 {
     private readonly Lock gate = new();
@@ -19,10 +19,10 @@ internal sealed class PublishSession
         channel.BasicReturnAsync += (_, e) => Returned(e);
     }
 
-    /// <summary>Confirms and refusals so far.</summary>
+    /// <summary>The number of acks and nacks so far.</summary>
     public long Answers => Interlocked.Read(ref answers);
 
-    /// <summary>The broker owes an answer.</summary>
+    /// <summary>Whether any publish is unconfirmed.</summary>
     public bool IsOwed
     {
         get
@@ -42,7 +42,7 @@ internal sealed class PublishSession
         }
     }
 
-    /// <summary>Waits until nothing is under way.</summary>
+    /// <summary>Waits until no publish is in flight, or the timeout expires.</summary>
     public async Task EmptyAsync(TimeSpan atMost, TimeProvider clock, CancellationToken over)
     {
         Task[] under;
@@ -55,7 +55,7 @@ internal sealed class PublishSession
         over.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Nothing is answered any more; returns what was under way.</summary>
+    /// <summary>Stops processing confirms and returns the publishes that were in flight.</summary>
     public List<Publishing> End()
     {
         lock (gate)
@@ -88,7 +88,7 @@ internal sealed class PublishSession
             }
             else
             {
-                // Often out of order: queues of several leaders answer each at its own pace.
+                // Confirms often arrive out of order, because queues with different leaders confirm independently.
                 foreach (var entry in unconfirmed)
                 {
                     if (entry.Sequence == tag)
@@ -140,7 +140,7 @@ internal sealed class PublishSession
     }
 }
 
-/// <summary>A message on its way, until the broker has answered.</summary>
+/// <summary>A publish that awaits the broker's confirm.</summary>
 internal sealed class Publishing(string exchange, OutgoingMessage message)
 {
     private readonly TaskCompletionSource done = new();
@@ -153,7 +153,7 @@ internal sealed class Publishing(string exchange, OutgoingMessage message)
 
     public bool IsAnswered => done.Task.IsCompleted;
 
-    /// <summary>Its own answer has come; it only waits for those before it to leave the queue.</summary>
+    /// <summary>Whether it was confirmed individually, and only waits for earlier publishes to leave the queue.</summary>
     public bool IsTaken { get; set; }
 
     public string? Refusal { get; set; }

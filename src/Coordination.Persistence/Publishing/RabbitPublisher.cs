@@ -5,13 +5,13 @@ using RabbitMQ.Client;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Publishes on a connection of its own, with a <see cref="PublishLane"/> for each destination: the broker works through a channel in order, so a queue that
-/// hangs would hold up all that share its channel. After some hundred messages for that queue the broker reads nothing more from the whole connection; a
-/// connection that owes answers and gives none is therefore made anew.
+/// Publishes on a dedicated connection, with one <see cref="PublishLane"/> per destination: the broker processes a channel in order, so a hung
+/// queue would block all that share its channel. After a few hundred messages for that queue, the broker stops reading from the whole
+/// connection. A connection that has unconfirmed publishes and receives no confirms is therefore reopened.
 /// </summary>
-/// <param name="user">Whom the broker knows this process as.</param>
-/// <param name="publishTimeout">How long a message waits for its answer.</param>
-/// <param name="clock">Measures the silence.</param>
+/// <param name="user">This process's broker user.</param>
+/// <param name="publishTimeout">How long a message waits for its confirm.</param>
+/// <param name="clock">Measures the time without confirms.</param>
 internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, TimeProvider clock)
 {
     /// <summary>From this priority on a quorum queue of RabbitMQ 4 delivers a message before the others.</summary>
@@ -30,16 +30,16 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
     /// <summary>Completes with the confirm.</summary>
     /// <exception cref="UndeliverableException">The broker does not take the message.</exception>
     /// <exception cref="UnknownExchangeException">The exchange does not exist.</exception>
-    /// <exception cref="BrokerLostException">No answer: it may have arrived or not.</exception>
+    /// <exception cref="BrokerLostException">No confirm was received, so the message may or may not have arrived.</exception>
     public Task PublishAsync(string exchange, OutgoingMessage message) =>
         open is { IsBlocked: false } lanes
             ? lanes.Of(exchange).PublishAsync(exchange, message)
             : Task.FromException(new BrokerLostException());
 
-    /// <summary>Works on a connection until it is lost, silent, or has lost a channel.</summary>
+    /// <summary>Publishes on a connection until it is lost, stops confirming or loses a channel.</summary>
     public async Task RunAsync(IConnection connection, CancellationToken lost)
     {
-        // A lane has a second channel while it looks an exchange up. A broker without a limit says 0.
+        // A lane uses a second channel during an exchange lookup. A ChannelMax of 0 means no limit.
         var count = connection.ChannelMax == 0 ? MostLanes : Math.Clamp(connection.ChannelMax / 2, 1, MostLanes);
         var lanes = new Lanes([.. Enumerable.Range(0, count).Select(_ => new PublishLane(connection, suspects, user, clock))]);
         connection.ConnectionBlockedAsync += (_, _) => lanes.Blocked(true);
@@ -54,7 +54,7 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
         await first.ConfigureAwait(false);
     }
 
-    /// <summary>Counts looks, not time: a process that was frozen has not listened.</summary>
+    /// <summary>Throws when confirms stop. It counts timer ticks instead of elapsed time, because a frozen process cannot receive confirms.</summary>
     private async Task WatchAsync(Lanes lanes, CancellationToken over)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), clock);
@@ -69,7 +69,7 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
         throw new TimeoutException($"The broker has confirmed nothing for {silentSeconds} s.");
     }
 
-    /// <summary>The lanes of one connection, given to destinations in turn.</summary>
+    /// <summary>The lanes of one connection, assigned to destinations round-robin.</summary>
     private sealed class Lanes(PublishLane[] all)
     {
         private readonly ConcurrentDictionary<string, PublishLane> given = new(StringComparer.Ordinal);
@@ -91,9 +91,9 @@ internal sealed class RabbitPublisher(string? user, TimeSpan publishTimeout, Tim
     }
 }
 
-/// <summary>The connection was lost, or never there: whether the message has arrived is not known.</summary>
+/// <summary>The connection was lost or never established, so it is unknown whether the message arrived.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BrokerLostException() : Exception("The broker cannot be reached.");
 
-/// <summary>Nobody has made the exchange yet.</summary>
+/// <summary>The exchange has not been declared yet.</summary>
 internal sealed class UnknownExchangeException(string exchange) : Exception($"There is no exchange {exchange}.");

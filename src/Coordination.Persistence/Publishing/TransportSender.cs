@@ -8,8 +8,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Sends stored messages: on RabbitMQ with a publisher of our own; what only MassTransit knows how to route (its published events, queues it creates on
-/// the first send) and every other transport through the bus; and to endpoints of this process where there is no broker.
+/// Sends stored messages. On RabbitMQ it uses our own publisher. It uses the bus for other transports and for what only MassTransit can route
+/// (its published events, and queues that it creates on first send). Without a broker, it delivers to local endpoints.
 /// </summary>
 internal sealed class TransportSender(
     IServiceProvider services,
@@ -23,19 +23,19 @@ internal sealed class TransportSender(
     private RabbitPublisher? rabbit;
     private Task running = Task.CompletedTask;
 
-    /// <summary>Everything stays inside this process, and its endpoints are ours.</summary>
+    /// <summary>Whether there is no broker, and all messages go to local endpoints.</summary>
     private bool isLocal;
 
     private bool wasReady;
 
-    /// <summary>Ready for the first time when every endpoint of this process is, the bus' own too; from then on when the way to the broker is open.</summary>
+    /// <summary>Becomes true once all local endpoints and the bus are ready. After that, it follows the state of the broker connection.</summary>
     public bool IsReady
     {
         get
         {
             if (isLocal || bus is null)
             {
-                // At the end nothing is taken any more: that is no refusal.
+                // Endpoints accept nothing during shutdown, which must not count as a rejection.
                 return isLocal && !endpoints.IsClosed;
             }
 
@@ -71,7 +71,7 @@ internal sealed class TransportSender(
         return Task.CompletedTask;
     }
 
-    /// <summary>The relay ends before this and has let its messages leave.</summary>
+    /// <summary>Closes the connection. The relay stops earlier and has already drained its messages.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await stopping.CancelAsync().ConfigureAwait(false);
@@ -100,7 +100,7 @@ internal sealed class TransportSender(
                         throw new UndeliverableException($"{e.Message} Is {message.Destination} the name of a running endpoint?", e);
                     }
 
-                    // An event nobody has ever subscribed to.
+                    // The event has never had a subscriber.
                     return;
                 }
                 catch (UnknownExchangeException)
@@ -132,7 +132,7 @@ internal sealed class TransportSender(
         }
     }
 
-    /// <summary>The exchange, where publishing to it is all there is to do; null for what the bus must route.</summary>
+    /// <summary>Returns the exchange if a plain publish is enough, or null if the bus must route the message.</summary>
     private static string? Exchange(OutgoingMessage message)
     {
         if (IsContract(message))

@@ -5,19 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Whether a broker's certificate is taken: issued by somebody this machine trusts, for one of the nodes that the address names. MassTransit by itself takes any
-/// issuer, and one name for all nodes.
+/// Validates a broker's certificate: this machine must trust its issuer, and it must match one of the nodes in the address. By default,
+/// MassTransit accepts any issuer and uses one name for all nodes.
 /// </summary>
 internal static class BrokerCertificate
 {
-    /// <summary>This process' own certificate, with its key.</summary>
+    /// <summary>Loads this process's client certificate with its key.</summary>
     /// <exception cref="FormatException">The file holds none, or cannot be read.</exception>
     public static X509Certificate2 OfProcess(string file)
     {
         try
         {
             using var read = X509Certificate2.CreateFromPemFile(file);
-            // Windows takes no key that is in memory alone.
+            // Windows cannot use a key that exists only in memory.
             return X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
@@ -29,8 +29,8 @@ internal static class BrokerCertificate
         }
     }
 
-    /// <param name="certificate">What the node showed.</param>
-    /// <param name="errors">What is wrong with it, for the name of the first node.</param>
+    /// <param name="certificate">The certificate that the node presented.</param>
+    /// <param name="errors">The validation errors for the name of the first node.</param>
     /// <param name="nodes">As <see cref="BrokerAddress.Nodes"/>.</param>
     public static bool IsTrusted(X509Certificate? certificate, SslPolicyErrors errors, IEnumerable<string> nodes) =>
         errors == SslPolicyErrors.None

@@ -1,8 +1,8 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Whether the broker lets this process in. MassTransit gives up for good when it is refused once, for example because its user is made later. So its connections wait
-/// until one of ours is open, which tries on.
+/// Tracks whether the broker accepts this process's login. MassTransit gives up permanently after one rejection, for example if the user is
+/// created later. Its connections therefore wait until one of ours, which keeps retrying, is open.
 /// </summary>
 internal sealed class BrokerLogin
 {

@@ -7,14 +7,14 @@ using RabbitMQ.Client.Exceptions;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A connection to the broker that is made anew whenever it is lost. Consuming and publishing each have one: a broker that blocks publishers (an alarm) must
-/// not stop acknowledgements.
+/// A broker connection that reconnects whenever it is lost. Consuming and publishing use separate connections, so that acknowledgements continue
+/// while a broker alarm blocks publishers.
 /// </summary>
 /// <param name="settings">Where the broker is.</param>
 /// <param name="purpose">What the connection is for, in its name and in the log.</param>
-/// <param name="login">Told whether the broker lets this process in; null: nobody asks.</param>
+/// <param name="login">Notified whether the login succeeded, or null if that is not needed.</param>
 /// <param name="clock">Measures the pauses.</param>
-/// <param name="logger">Told what is lost.</param>
+/// <param name="logger">Logs lost connections.</param>
 internal sealed partial class RabbitLink(
     RabbitMqHostSettings settings,
     string purpose,
@@ -28,16 +28,16 @@ internal sealed partial class RabbitLink(
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
-    /// <summary>The user the broker knows this process as.</summary>
+    /// <summary>This process's broker user.</summary>
     public string? User => settings.Username;
 
     /// <summary>
-    /// Connects, calls <paramref name="use"/> with the connection and a token that ends with it, and does so again until it is stopped.
-    /// <paramref name="use"/> may throw: the connection is then closed and made anew after a pause.
+    /// Connects and calls <paramref name="use"/> with the connection and a token that is cancelled when it is lost, repeatedly until stopped. If
+    /// <paramref name="use"/> throws, the connection is closed and reopened after a backoff.
     /// </summary>
     /// <param name="use">Works on a connection.</param>
-    /// <param name="stopping">No further connection is made.</param>
-    /// <param name="ended">The one in use ends, too; if not given, with <paramref name="stopping"/>.</param>
+    /// <param name="stopping">Stops reconnecting.</param>
+    /// <param name="ended">Also ends the current connection. It defaults to <paramref name="stopping"/>.</param>
     public async Task RunAsync(Func<IConnection, CancellationToken, Task> use, CancellationToken stopping, CancellationToken? ended = null)
     {
         var pause = TimeSpan.Zero;
@@ -71,7 +71,7 @@ internal sealed partial class RabbitLink(
                 login?.Failed();
                 if (since is { } connected && clock.GetElapsedTime(connected) > LongestPause)
                 {
-                    // It held. One that is lost as soon as it is used (a queue that cannot be declared) is no success.
+                    // The connection was stable, so reset the backoff. One that fails on first use (a queue that cannot be declared) does not count.
                     (failure, pause) = (null, TimeSpan.Zero);
                 }
 
@@ -86,7 +86,7 @@ internal sealed partial class RabbitLink(
 
             try
             {
-                // At once the first time, then slower and slower, and not all processes in the same instant.
+                // Retry immediately the first time, then with exponential backoff and jitter.
                 await Task.Delay(pause * (0.5 + Random.Shared.NextDouble()), clock, stopping).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
@@ -114,7 +114,7 @@ internal sealed partial class RabbitLink(
             ? inner.GetBaseException().Message
             : $"{error.GetType().Name}: {error.GetBaseException().Message}";
 
-    /// <summary>The broker does not answer the closing of a connection with a channel that hangs, and the client gives up after 15 s: nobody waits for that.</summary>
+    /// <summary>Bounds the wait for a close. The broker does not confirm closing a connection with a hung channel, and the client would wait 15 s.</summary>
     private sealed class Closing(IConnection connection, TimeProvider clock) : IAsyncDisposable
     {
         private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

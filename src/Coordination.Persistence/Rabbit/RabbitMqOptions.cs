@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>Where the broker is and how this process speaks to it.</summary>
+/// <summary>The address of the broker and the settings of the connection.</summary>
 public sealed class RabbitMqOptions
 {
     /// <summary><c>amqp://user:password@host:5672/vhost</c>; several comma-separated hosts name a cluster.</summary>
@@ -10,8 +10,8 @@ public sealed class RabbitMqOptions
     public string? PasswordFile { get; set; }
 
     /// <summary>
-    /// A file (PEM) with a certificate and its key, by which the broker knows this process in place of a password. The address is <c>amqps://user@host/vhost</c>, with the name
-    /// that the broker takes from the certificate. It is read when the process starts.
+    /// A PEM file with a client certificate and its key, which authenticates this process instead of a password. It is read at startup. Use the
+    /// address <c>amqps://user@host/vhost</c>, with the user name that the broker derives from the certificate.
     /// </summary>
     public string? CertificateFile { get; set; }
 

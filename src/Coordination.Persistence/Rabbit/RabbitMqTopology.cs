@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Persistence;
 
-/// <summary>Queues as they must be for nothing to be lost: quorum, refusing instead of dropping, without a broker-side delivery limit.</summary>
+/// <summary>Configures queues so that no message is lost: quorum queues that reject on overflow and have no effective delivery limit.</summary>
 internal static class RabbitMqTopology
 {
     public static void Configure(IBusRegistrationContext context, IRabbitMqBusFactoryConfigurator cfg, RabbitMqOptions options)
@@ -16,7 +16,7 @@ internal static class RabbitMqTopology
         cfg.AddDeserializer(new ContractDeserializer());
     }
 
-    /// <summary>The queue of an endpoint; nothing on another transport.</summary>
+    /// <summary>Configures an endpoint's queue. Does nothing on other transports.</summary>
     public static void Configure(IReceiveEndpointConfigurator endpoint, RabbitMqOptions? options)
     {
         if (endpoint is not IRabbitMqReceiveEndpointConfigurator queue)
@@ -27,7 +27,7 @@ internal static class RabbitMqTopology
         queue.SetQuorumQueue(options?.QueueReplicas);
         queue.SetQueueArgument("x-overflow", "reject-publish");
         queue.SetQueueArgument("x-max-length", options?.QueueBound ?? RabbitMqOptions.DefaultQueueBound);
-        // Deliveries are counted in our own table. RabbitMQ 4 would drop a message after 20, innocent ones of a killed process too.
+        // Redeliveries are counted in our own table. RabbitMQ 4 would drop a message after 20, even a healthy one whose process was killed.
         queue.SetQueueArgument("x-delivery-limit", 1_000_000);
     }
 
@@ -68,7 +68,7 @@ internal static class RabbitMqTopology
                 {
                     host.UseSsl(tls =>
                     {
-                        // The newest both sides know.
+                        // Negotiate the newest protocol version that both sides support.
                         tls.Protocol = SslProtocols.None;
                         tls.ServerName = address.Host.Trim('[', ']');
                         tls.CertificateValidationCallback = (_, certificate, _, errors) =>

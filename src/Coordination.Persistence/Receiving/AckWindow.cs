@@ -4,10 +4,10 @@ namespace Coordination.Persistence;
 internal readonly record struct Ack(ulong Tag, bool AndAllBefore);
 
 /// <summary>
-/// The deliveries of one channel and which of them are done. One acknowledgement settles everything up to the first delivery that is not done; what is
-/// done behind one that takes long is settled singly once it is so much that the broker would soon send no more. Not thread safe.
+/// Tracks the deliveries of one channel and batches their acknowledgements. One acknowledgement covers everything up to the first unfinished
+/// delivery. Finished deliveries behind a slow one are acknowledged individually before they exhaust the prefetch. Not thread safe.
 /// </summary>
-/// <param name="patience">Deliveries that may wait behind one that takes long, at least 1; half of what the broker sends ahead is sensible.</param>
+/// <param name="patience">How many finished deliveries may wait behind a slow one, at least 1. Half the prefetch count is a good value.</param>
 internal sealed class AckWindow(int patience)
 {
     private readonly Queue<Delivered> open = new();
@@ -37,7 +37,7 @@ internal sealed class AckWindow(int patience)
         }
     }
 
-    /// <summary>A delivery was given back to the broker, which will deliver it again.</summary>
+    /// <summary>Records that a delivery was requeued, so the broker will deliver it again.</summary>
     public void Returned(ulong tag)
     {
         if (byTag.TryGetValue(tag, out var delivered) && delivered.State == State.Open)
@@ -48,7 +48,7 @@ internal sealed class AckWindow(int patience)
         }
     }
 
-    /// <summary>What can be acknowledged now, in order of tags; it counts as acknowledged from here on.</summary>
+    /// <summary>Returns the acknowledgements that can be sent now, in tag order, and treats them as sent.</summary>
     public IReadOnlyList<Ack> Take()
     {
         var acks = new List<Ack>(1);
@@ -68,7 +68,7 @@ internal sealed class AckWindow(int patience)
             }
 
             doneBehind = 0;
-            // Behind one that takes hours the settled ones would pile up.
+            // Remove settled entries, which would pile up behind a delivery that takes hours.
             var still = open.Where(delivered => delivered.State == State.Open).ToList();
             open.Clear();
             still.ForEach(open.Enqueue);

@@ -4,7 +4,7 @@ using RabbitMQ.Client;
 
 namespace Coordination.Persistence;
 
-/// <summary>A message that the broker delivered on a channel; the channel's intake acknowledges it or gives it back.</summary>
+/// <summary>A message that the broker delivered on a channel. The channel's intake acknowledges or requeues it.</summary>
 internal sealed class BrokerDelivery(RabbitIntake intake, string endpoint, ulong tag, bool redelivered) : Delivery(endpoint)
 {
     private int over;
@@ -46,7 +46,7 @@ internal sealed class BrokerDelivery(RabbitIntake intake, string endpoint, ulong
         return Task.CompletedTask;
     }
 
-    /// <summary>An observer may fail after the message was completed. A second answer to one tag closes the channel.</summary>
+    /// <summary>Allows one outcome only: an observer may fail after completion, and settling a tag twice closes the channel.</summary>
     private bool IsFirst() => Interlocked.Exchange(ref over, 1) == 0;
 
     public override BaseReceiveContext Receive(ReceiveEndpointContext endpoint) =>

@@ -3,8 +3,8 @@ using MassTransit.Transports;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A message given to an endpoint of this process before the commit that sends it. If its handling does not come to an end in time, or fails, nothing has happened: the message
-/// is stored and comes again.
+/// A message delivered to a local endpoint before its sender commits. If the handler fails or does not finish in time, it has no effect: the
+/// message is stored and delivered again.
 /// </summary>
 internal sealed class EarlyDelivery(OutgoingMessage message, string endpoint, EarlyPlace place) : Delivery(endpoint)
 {

@@ -5,14 +5,14 @@ using RabbitMQ.Client;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Receives for one endpoint on one connection: declares its queue, consumes, and begins again when its channel or its queue is lost. An endpoint whose queue
-/// cannot be declared or was deleted tries on by itself; the others of the process go on.
+/// Receives for one endpoint on one connection: it declares the queue, consumes, and restarts if the channel or queue is lost. An endpoint whose
+/// queue cannot be declared or was deleted keeps retrying without affecting the other endpoints.
 /// </summary>
-/// <param name="endpoint">Takes what arrives.</param>
+/// <param name="endpoint">Handles the incoming messages.</param>
 /// <param name="declares">Declare the queue first.</param>
-/// <param name="tried">Called when declaring was tried, with success or without.</param>
+/// <param name="tried">Called after each attempt to declare the queue, whether or not it succeeded.</param>
 /// <param name="clock">Measures the pauses.</param>
-/// <param name="logger">Told what is lost.</param>
+/// <param name="logger">Logs receive failures.</param>
 internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool declares, Action tried, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -23,7 +23,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
 
     public string Name => endpoint.Name;
 
-    /// <summary>Declaring was tried on some connection: the queue is there, or the log says why not.</summary>
+    /// <summary>Whether declaring was attempted on any connection, so that the queue exists or the log has the reason.</summary>
     public bool WasTried => wasTried;
 
     /// <summary>Why nothing is received; null when nothing is known to be wrong.</summary>
@@ -37,8 +37,8 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
 
     /// <summary>Consumes until it is stopped or the connection is lost.</summary>
     /// <param name="connection">An open connection.</param>
-    /// <param name="drained">Completes when what was here has ended: what is done is then acknowledged, and the channel closed.</param>
-    /// <param name="stopping">No further message is taken, what is here goes on.</param>
+    /// <param name="drained">Completes when all local handlers have ended. Finished deliveries are then acknowledged and the channel is closed.</param>
+    /// <param name="stopping">Stops taking new messages, while running handlers continue.</param>
     /// <param name="lost">The connection is lost.</param>
     public async Task RunAsync(IConnection connection, Task drained, CancellationToken stopping, CancellationToken lost)
     {
@@ -75,7 +75,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
         }
     }
 
-    /// <summary>On one channel, until it is stopped or the channel has to return what it delivered.</summary>
+    /// <summary>Consumes on one channel until stopped, or until the channel must requeue its deliveries.</summary>
     private async Task ConsumeAsync(IConnection connection, Task drained, CancellationToken stopping, CancellationToken lost)
     {
         if (declares)
@@ -106,7 +106,7 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
                 await drained.WaitAsync(lost).ConfigureAwait(false);
             }
 
-            // What is done is not acknowledged yet: the last acknowledgements are written before the channel closes.
+            // Flush the remaining acknowledgements before the channel closes.
             taking.Close();
             await acknowledging.WaitAsync(lost).ConfigureAwait(false);
             await channel.CloseAsync(cancellationToken: lost).ConfigureAwait(false);
@@ -119,8 +119,8 @@ internal sealed partial class EndpointReceiving(LocalEndpoint endpoint, bool dec
     }
 
     /// <summary>
-    /// Waits until the message in hand has ended: the channel then returns the rest. The subscription stays, for the broker would return what is on its way to an
-    /// ended one ahead of the older messages here. False when that takes long and other processes may take what waits.
+    /// Waits for the current message to finish; closing the channel then requeues the rest. The subscription stays open, because cancelling it would requeue messages in
+    /// transit ahead of the older ones held here. Returns false if the wait is long and other consumers may take the waiting messages.
     /// </summary>
     private async Task<bool> EndsInOrderAsync(RabbitIntake taking, Task drained, CancellationToken lost)
     {

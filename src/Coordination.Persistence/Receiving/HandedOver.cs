@@ -3,8 +3,8 @@ using MassTransit.Transports;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A committed message given to an endpoint of this process without the broker. Its outbox row stays until the receiver's commit deletes it; when the
-/// process dies, or the receiver cannot handle it, the row is due again and comes another way.
+/// A committed message delivered to a local endpoint without the broker. Its outbox row remains until the receiver's commit deletes it. If the
+/// process dies or the receiver cannot handle the message, the row becomes due and is delivered again.
 /// </summary>
 internal sealed class HandedOver(OutboxRow row, string endpoint, Action<HandedOver, HandOverEnd> ended) : Delivery(endpoint)
 {
@@ -21,7 +21,7 @@ internal sealed class HandedOver(OutboxRow row, string endpoint, Action<HandedOv
 
     public override Task Complete()
     {
-        // Put aside without a unit of work of its own, for example parked by the guard.
+        // The message ended without a unit of work that deleted its row, for example because the guard parked it.
         End(HandOverEnd.Done);
         return Task.CompletedTask;
     }
@@ -49,7 +49,7 @@ internal enum HandOverEnd
     /// <summary>The receiver's commit deleted the row.</summary>
     Settled,
 
-    /// <summary>Put aside; the row is still there and must go.</summary>
+    /// <summary>The message is finished or parked, and its row still has to be deleted.</summary>
     Done,
 
     /// <summary>Not handled; the row must be due again.</summary>

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// An endpoint of this process: the messages that have arrived for it, from the broker or from inside the process, are started together, at most a number of
-/// them at a time, and go through MassTransit's receive pipe: <see cref="EndpointPipeline"/> has what happens to them there.
+/// An endpoint of this process. It starts messages from the broker or from local senders in batches, up to its concurrency limit, and passes
+/// them through MassTransit's receive pipe, which <see cref="EndpointPipeline"/> describes.
 /// </summary>
 internal sealed partial class LocalEndpoint
 {
@@ -25,7 +25,7 @@ internal sealed partial class LocalEndpoint
     private int started;
     private bool pumping;
 
-    /// <summary>Which pump is the one; one whose thread a handler blocks is replaced.</summary>
+    /// <summary>The generation of the current pump. A pump is replaced when a handler blocks its thread.</summary>
     private int pump;
 
     private long lastStart;
@@ -59,10 +59,10 @@ internal sealed partial class LocalEndpoint
     /// <summary>Messages handled at the same time.</summary>
     public int Concurrency { get; }
 
-    /// <summary>Messages that may be here, handled or waiting, from one source.</summary>
+    /// <summary>The maximum number of running or waiting messages from one source.</summary>
     public int Prefetch { get; }
 
-    /// <summary>It handles one message at a time, and all come by the broker: none may overtake one that goes back there.</summary>
+    /// <summary>Whether it handles one message at a time, all from the broker, so that no message may overtake a requeued one.</summary>
     public bool KeepsOrder { get; init; }
 
     public ReceiveEndpointContext Context => context;
@@ -82,7 +82,7 @@ internal sealed partial class LocalEndpoint
     /// <summary>Messages being handled.</summary>
     public int Active => Volatile.Read(ref started);
 
-    /// <summary>It may handle this message before the commit that sends it, and need not wait for a place.</summary>
+    /// <summary>Checks whether the endpoint may handle this message before its sender commits, and has a free slot.</summary>
     public bool CanBeginWith(OutgoingMessage message) =>
         beginsEarly(message.MessageType) && Active + Waiting < Concurrency && !message.Destination.Contains('?', StringComparison.Ordinal);
 
@@ -101,11 +101,11 @@ internal sealed partial class LocalEndpoint
             Volatile.Write(ref lastStart, clock.GetTimestamp());
         }
 
-        // Not on the caller's thread: it may bring more in the meantime.
+        // Use another thread, so that the caller can add more messages in the meantime.
         ThreadPool.UnsafeQueueUserWorkItem(endpoint => endpoint.Pump(), this, preferLocal: false);
     }
 
-    /// <summary>The process ends: what waits for its turn goes back to whoever brought it.</summary>
+    /// <summary>Returns all waiting messages to their source, for example at shutdown.</summary>
     public void GiveBack()
     {
         List<Delivery> all;
@@ -119,7 +119,7 @@ internal sealed partial class LocalEndpoint
                 return;
             }
 
-            // They take a place until they are back: where there is only one, what arrives meanwhile does not begin before them.
+            // Occupy a slot until they are returned, so that with a single slot no new message starts ahead of them.
             started++;
         }
 
@@ -127,7 +127,7 @@ internal sealed partial class LocalEndpoint
         Ended();
     }
 
-    /// <summary>Tells handlers that the process ends.</summary>
+    /// <summary>Cancels the running handlers at shutdown.</summary>
     public void Cancel()
     {
         foreach (var receiving in active.Keys)
@@ -151,7 +151,7 @@ internal sealed partial class LocalEndpoint
         _ = HandleAsync(delivery);
     }
 
-    /// <summary>A handler that blocks its thread blocks the pump, too: another one goes on with what has arrived since.</summary>
+    /// <summary>Starts a new pump for the waiting messages if a handler is blocking the current pump's thread.</summary>
     private void LookAfter()
     {
         lock (gate)
@@ -220,7 +220,7 @@ internal sealed partial class LocalEndpoint
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // Whoever brought it has been told and brings it again.
+            // The source must redeliver the message. The pipe has already notified it, unless dispatch never began.
             if (receiving is null)
             {
                 await delivery.Faulted(error).ConfigureAwait(false);
@@ -229,7 +229,7 @@ internal sealed partial class LocalEndpoint
             LogReturned(Name, error.GetType().Name, error.Message);
             if (Concurrency == 1)
             {
-                // One at a time means in order: what is here behind it comes again behind it.
+                // A concurrency of one implies ordering, so return the waiting messages too, behind the failed one.
                 GiveBack();
             }
         }

@@ -7,9 +7,8 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
-/// <summary>
-/// The endpoints of this process, made once from its <see cref="IEndpointContribution"/>s. MassTransit builds their receive pipes; receiving is ours.
-/// </summary>
+/// <summary>The endpoints of this process, built once from its <see cref="IEndpointContribution"/>s. MassTransit builds their receive pipes, but
+/// our own loop receives the messages.</summary>
 internal sealed class LocalEndpoints(IServiceProvider services)
 {
     private readonly ConcurrentDictionary<string, LocalEndpoint> endpoints = new(StringComparer.Ordinal);
@@ -22,19 +21,19 @@ internal sealed class LocalEndpoints(IServiceProvider services)
     /// <summary>The endpoint, if it is in this process and takes messages; null otherwise.</summary>
     public LocalEndpoint? Find(string name) => closed ? null : endpoints.GetValueOrDefault(name);
 
-    /// <summary>Declaring their queues was tried: what this process sends them can be routed, or waits with its reason.</summary>
+    /// <summary>Whether declaring their queues was attempted, so that messages sent to them are routed or wait with a recorded reason.</summary>
     public bool AreDeclared
     {
         get => declared;
         set => declared = value;
     }
 
-    /// <summary>From now on nothing is handed over.</summary>
+    /// <summary>Stops in-process delivery.</summary>
     public void Close() => closed = true;
 
     public bool IsClosed => closed;
 
-    /// <summary>Makes the endpoints, once; a mistake in their configuration shows here.</summary>
+    /// <summary>Builds the endpoints once, and validates their configuration.</summary>
     /// <exception cref="ConfigurationException">An endpoint's configuration is not valid.</exception>
     public void Build()
     {

@@ -4,8 +4,8 @@ using RabbitMQ.Client;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// One endpoint's queue on one channel: what is delivered goes to the endpoint, what is done is acknowledged, many with one frame. It lives and ends with its
-/// channel, so an acknowledgement can never meet a later channel, whose tags mean other messages.
+/// Consumes one endpoint's queue on one channel, passes deliveries to the endpoint and acknowledges them in batches. It has the lifetime of its
+/// channel, so an acknowledgement never reaches a later channel, where its tag would mean another message.
 /// </summary>
 internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
 {
@@ -19,7 +19,7 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     private volatile bool cancelled;
     private volatile bool returnsAll;
 
-    /// <summary>What goes back with the channel; null where it goes back singly.</summary>
+    /// <summary>The deliveries to requeue by closing the channel, or null if each is requeued individually.</summary>
     private List<ulong>? keptBack;
 
     private RabbitIntake(IChannel channel, LocalEndpoint endpoint)
@@ -37,8 +37,8 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
     public bool IsCancelled => cancelled;
 
     /// <summary>
-    /// An endpoint that keeps order has given a message back. No later one of this channel begins, and closing the channel returns them all in their order. The
-    /// broker would put what is returned singly behind what was returned before, and deliver newer messages meanwhile.
+    /// Whether an ordered endpoint has returned a message. No later message of this channel starts, and closing the channel requeues all of them
+    /// in order. With individual nacks, the broker would queue each behind earlier returns and deliver newer messages in the meantime.
     /// </summary>
     public bool ReturnsAll => returnsAll;
 
@@ -63,10 +63,10 @@ internal sealed class RabbitIntake : AsyncDefaultBasicConsumer
         return intake;
     }
 
-    /// <summary>Nothing more of this channel begins. See <see cref="ReturnsAll"/>.</summary>
+    /// <summary>Prevents further messages of this channel from starting. See <see cref="ReturnsAll"/>.</summary>
     public void BeginNoMore() => returnsAll = true;
 
-    /// <summary>Ends the subscription, and returns what was kept back in its order; what is being handled goes on.</summary>
+    /// <summary>Cancels the subscription and requeues the held deliveries in order. Running handlers continue.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         if (IsOpen && ConsumerTags.Length > 0)

@@ -10,11 +10,11 @@ namespace Coordination.Persistence;
 
 /// <summary>
 /// Receives for all endpoints of this process:
-/// 1. the endpoints are built at the start, so that a mistake ends it;
-/// 2. connect; each endpoint declares its queue, exchange and bindings, and consumes on a channel of its own (<see cref="EndpointReceiving"/>);
-/// 3. when the connection is lost, begin again with 2;
-/// 4. at the end stop consuming, let what is being handled end, acknowledge it, and close.
-/// On a transport other than RabbitMQ only 1: messages are handed over inside the process.
+/// 1. Build the endpoints at startup, so that a configuration error fails it.
+/// 2. Connect. Each endpoint declares its queue, exchange and bindings, and consumes on its own channel (<see cref="EndpointReceiving"/>).
+/// 3. If the connection is lost, repeat from step 2.
+/// 4. At shutdown, stop consuming, let running handlers finish, acknowledge their messages and close.
+/// On a transport other than RabbitMQ, only step 1 applies, because messages are delivered in process.
 /// </summary>
 internal sealed partial class RabbitReceiving(
     IServiceProvider services,
@@ -25,7 +25,7 @@ internal sealed partial class RabbitReceiving(
 {
     private static readonly TimeSpan LongestDrain = TimeSpan.FromSeconds(20);
 
-    /// <summary>For the last acknowledgements. An endpoint whose queue does not answer would wait for longer than a process has to stop.</summary>
+    /// <summary>The time limit for the final acknowledgements. An unresponsive queue would otherwise outlast the shutdown timeout.</summary>
     private static readonly TimeSpan LongestClose = TimeSpan.FromSeconds(3);
     private readonly CancellationTokenSource stopping = new();
     private readonly CancellationTokenSource ended = new();
@@ -81,7 +81,7 @@ internal sealed partial class RabbitReceiving(
     private RabbitMqHostSettings? Settings() =>
         (services.GetRequiredService<IBusInstance>().HostConfiguration as IRabbitMqHostConfiguration)?.Settings;
 
-    // A queue that cannot be declared must not hold up what goes elsewhere.
+    // A queue that cannot be declared must not block messages for other destinations.
     private void Tried()
     {
         if (receiving.All(one => one.WasTried))
@@ -110,7 +110,7 @@ internal sealed partial class RabbitReceiving(
         }
 
         drained.TrySetResult();
-        // A lost connection is made anew only when no endpoint works on it any more.
+        // Reconnect only after all endpoints have stopped using the lost connection.
         await all.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAny(all, Task.Delay(LongestClose, clock, ended.Token)).ConfigureAwait(false);
         if (all.IsCompleted)
@@ -121,9 +121,7 @@ internal sealed partial class RabbitReceiving(
         await ended.CancelAsync().ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// What waits for its turn goes back; what is being handled ends, or is told to when it takes long. False when some of it has not ended in the end.
-    /// </summary>
+    /// <summary>Returns waiting messages and drains running handlers, cancelling slow ones. Returns false if some did not end.</summary>
     private async Task<bool> IdleAsync(Func<bool> isBusy, CancellationToken cancellationToken)
     {
         var cancelled = false;
@@ -146,7 +144,7 @@ internal sealed partial class RabbitReceiving(
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(20), clock, CancellationToken.None).ConfigureAwait(false);
-            // Until the broker has ended the subscriptions, more arrives.
+            // More messages arrive until the broker has cancelled the subscriptions.
             GiveBackAll();
         }
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Persistence;
 
-/// <summary>Collects what a process needs of the backbone: transport, store and the parts it hosts.</summary>
+/// <summary>Configures Coordination for a process: its transport, its store and the components that it hosts.</summary>
 public sealed class CoordinationBuilder
 {
     private readonly List<Action<IBusRegistrationConfigurator>> bus = [];
@@ -33,7 +33,7 @@ public sealed class CoordinationBuilder
         return this;
     }
 
-    /// <summary>The same, for an endpoint whose handling of some contracts only changes the database.</summary>
+    /// <summary>Adds a receive endpoint whose handlers for the given contracts only change the database, and so may start early.</summary>
     internal CoordinationBuilder AddEndpoint(
         string name,
         Action<IBusRegistrationContext, IReceiveEndpointConfigurator> configure,
@@ -48,7 +48,7 @@ public sealed class CoordinationBuilder
         return this;
     }
 
-    /// <summary>What arriving messages must be like; may be called more than once.</summary>
+    /// <summary>Configures the validation of incoming messages. It may be called more than once.</summary>
     public CoordinationBuilder Guard(Action<GuardOptions> configure)
     {
         configure(GuardOptions);

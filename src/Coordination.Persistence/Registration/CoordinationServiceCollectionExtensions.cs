@@ -6,14 +6,14 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>The one entry to the backbone.</summary>
+/// <summary>The entry point for registering Coordination.</summary>
 public static class CoordinationServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds the backbone: a transport (<c>UseRabbitMq</c> or <c>UseInMemory</c>), a store (<c>UsePostgres</c> or <c>UseSqlite</c>), and the
-    /// parts this process hosts. Agents are added with <c>AddAgent</c>, before or after.
+    /// Adds Coordination: a transport (<c>UseRabbitMq</c> or <c>UseInMemory</c>), a store (<c>UsePostgres</c> or <c>UseSqlite</c>), and the
+    /// components that this process hosts. Add agents with <c>AddAgent</c>, before or after this call.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Transport or store is missing, they do not go together, or the program is built without reflection.</exception>
+    /// <exception cref="InvalidOperationException">The transport or store is missing, they are incompatible, or the program is built without reflection.</exception>
     public static IServiceCollection AddCoordination(this IServiceCollection services, Action<CoordinationBuilder> configure)
     {
         Failpoint.RefuseInProduction();
@@ -53,7 +53,7 @@ public static class CoordinationServiceCollectionExtensions
                     break;
             }
         });
-        // The bus keeps trying while the broker is away; the host starts without waiting for it.
+        // The bus keeps retrying while the broker is unavailable, and the host starts without waiting for it.
         services
             .AddOptions<MassTransitHostOptions>()
             .Configure(options =>
@@ -64,14 +64,14 @@ public static class CoordinationServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Messages travel inside this process; with SQLite the whole backbone needs no installation.</summary>
+    /// <summary>Uses the in-process transport. Together with SQLite, it needs no external services.</summary>
     public static CoordinationBuilder UseInMemory(this CoordinationBuilder builder)
     {
         builder.Transport = new Transport.InMemory();
         return builder;
     }
 
-    /// <summary>Messages travel over RabbitMQ.</summary>
+    /// <summary>Uses RabbitMQ as the transport.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="uri"><c>amqp://user:password@host:5672/vhost</c></param>
     /// <param name="configure">Further settings.</param>
@@ -83,7 +83,7 @@ public static class CoordinationServiceCollectionExtensions
         return builder;
     }
 
-    /// <summary>PostgreSQL holds the truth.</summary>
+    /// <summary>Stores all durable state in PostgreSQL.</summary>
     public static CoordinationBuilder UsePostgres(
         this CoordinationBuilder builder,
         string connectionString,
@@ -99,7 +99,7 @@ public static class CoordinationServiceCollectionExtensions
         return builder;
     }
 
-    /// <summary>A SQLite file holds the truth: one process, nothing to install.</summary>
+    /// <summary>Stores all durable state in a SQLite file, for a single process without external services.</summary>
     public static CoordinationBuilder UseSqlite(this CoordinationBuilder builder, string path, Action<SqliteStoreOptions>? configure = null)
     {
         builder.Services.AddSqliteStore(options =>
@@ -125,7 +125,7 @@ public static class CoordinationServiceCollectionExtensions
         }
     }
 
-    // Endpoints are ours: messages are handed over inside the process.
+    // The bus needs no receive endpoints, because messages are delivered in process to our own.
     private static void ConfigureInMemory(IBusRegistrationContext context, IInMemoryBusFactoryConfigurator cfg) =>
         cfg.AddDeserializer(new ContractDeserializer());
 }

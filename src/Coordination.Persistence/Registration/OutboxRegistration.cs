@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace MassTransit;
 
-/// <summary>Configuration in the words a MassTransit user knows; <c>AddCoordination</c> uses it too.</summary>
+/// <summary>Registration methods in MassTransit's style. <c>AddCoordination</c> uses them too.</summary>
 public static class CoordinationOutboxRegistration
 {
     /// <summary>
@@ -38,7 +38,7 @@ public static class CoordinationOutboxRegistration
         services.TryAddSingleton<OutboxRelay>();
         services.TryAddSingleton<RabbitReceiving>();
         services.Replace(ServiceDescriptor.Singleton<IOutboxRelay>(provider => new LazyRelay(provider)));
-        // Ended in the opposite order: first no more messages are taken, then what they caused leaves, then the way out is closed.
+        // Services stop in reverse order: receiving stops first, then the relay drains, and finally the sender closes.
         services.AddHostedService(provider => provider.GetRequiredService<TransportSender>());
         services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
         services.AddHostedService(provider => provider.GetRequiredService<RabbitReceiving>());
@@ -61,9 +61,9 @@ public static class CoordinationOutboxRegistration
     }
 
     /// <summary>
-    /// An endpoint of a plain MassTransit program that is received by our own loop: many messages share a transaction and an acknowledgement, and messages from
-    /// this process come in memory. Around it are retries, scheduler and unit of work; a message whose handling fails for good is parked as a dead
-    /// letter instead of moved to an <c>_error</c> queue. Its queue is a quorum queue of this name, bound to an exchange of this name.
+    /// Adds an endpoint for a plain MassTransit program, served by Coordination's receive loop: messages share transactions and acknowledgements, and those from this
+    /// process are delivered in memory. It has retries, a scheduler and a unit of work. A message that fails permanently becomes a dead letter instead of moving to an
+    /// <c>_error</c> queue. The endpoint uses a quorum queue bound to an exchange, both with the given name.
     /// </summary>
     /// <param name="bus">The registration.</param>
     /// <param name="name">Queue and exchange.</param>
@@ -81,10 +81,7 @@ public static class CoordinationOutboxRegistration
             new DelegateEndpoint(name, configure, concurrentMessageLimit, prefetchCount, IsGuarded: false)
         );
 
-    /// <summary>
-    /// The relay needs the bus, the bus needs the endpoints, and the endpoints' units of work need the relay: it is looked up when it is first
-    /// used.
-    /// </summary>
+    /// <summary>Resolves the relay on first use to break a cycle: the relay needs the bus, the bus the endpoints, and their units of work the relay.</summary>
     private sealed class LazyRelay(IServiceProvider provider) : IOutboxRelay
     {
         private readonly Lazy<OutboxRelay> relay = new(provider.GetRequiredService<OutboxRelay>);
@@ -102,7 +99,7 @@ public sealed class CoordinationOutboxConfigurator
 
     internal CoordinationOutboxConfigurator(IServiceCollection services) => this.services = services;
 
-    /// <summary>Bounds and tries of the delivery.</summary>
+    /// <summary>Configures the limits and retries of outbox delivery.</summary>
     public CoordinationOutboxConfigurator Configure(Action<OutboxOptions> configure)
     {
         services.Configure(configure);
@@ -110,8 +107,8 @@ public sealed class CoordinationOutboxConfigurator
     }
 
     /// <summary>
-    /// Outside of consumers, <c>IPublishEndpoint</c> and <c>ISendEndpointProvider</c> of a scope store messages with the scope's unit of work: they
-    /// leave after <see cref="BusOutbox.CommitAsync"/>.
+    /// Makes a scope's <c>IPublishEndpoint</c> and <c>ISendEndpointProvider</c> store messages in the scope's unit of work when used outside a
+    /// consumer. The messages are sent after <see cref="BusOutbox.CommitAsync"/>.
     /// </summary>
     public CoordinationOutboxConfigurator UseBusOutbox()
     {

@@ -3,7 +3,7 @@ namespace Coordination.Persistence;
 /// <summary>How messages travel.</summary>
 internal abstract record Transport
 {
-    /// <summary>Inside the process; what a crash leaves is sent again from the outbox.</summary>
+    /// <summary>In-process delivery. After a crash, unhandled messages are resent from the outbox.</summary>
     internal sealed record InMemory : Transport;
 
     /// <summary>A RabbitMQ broker or cluster.</summary>

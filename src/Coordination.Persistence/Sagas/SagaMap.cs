@@ -25,7 +25,7 @@ internal sealed class SagaMap<TSaga>
     public SagaMap(SagaTable<TSaga> stored, SqlDialect dialect)
     {
         var table = dialect.Table(stored.Name);
-        // The key first: a query for many rows tells by it whose row it is.
+        // The key comes first, because a multi-row query identifies each row by its first column.
         columns = [.. stored.Columns.OrderBy(c => c.Property.Name != "CorrelationId").Select(c => new Column(c, dialect))];
         version =
             columns.SingleOrDefault(c => c.Property == "Version")
@@ -39,7 +39,7 @@ internal sealed class SagaMap<TSaga>
         select = $"SELECT {string.Join(", ", columns.Select(c => c.Name))} FROM {table} WHERE {Key} = @id";
         insert =
             $"INSERT INTO {table} ({string.Join(", ", columns.Select(c => c.Name))}) VALUES ({string.Join(", ", columns.Select(c => c.Value))})";
-        // What the model says is written once stays as it is: a plan is not sent, parsed and packed again for every step.
+        // Updates omit write-once columns, so that a plan is not sent, parsed and stored again for every step.
         changing = [.. columns.Where(c => !c.IsWrittenOnce)];
         update =
             $"UPDATE {table} SET {string.Join(", ", changing.Where(c => c.Property != "CorrelationId").Select(c => $"{c.Name} = {c.Value}"))} "
@@ -58,10 +58,10 @@ internal sealed class SagaMap<TSaga>
 
     private string Key => columns.Single(c => c.Property == "CorrelationId").Name;
 
-    /// <summary>Reads the row and holds it until the end of the transaction.</summary>
+    /// <summary>Reads the row and locks it until the transaction ends.</summary>
     public Statement Load(Guid id) => new(Row.Locked, ("id", id, ColumnKind.Uuid));
 
-    /// <summary>Reads the row without holding it.</summary>
+    /// <summary>Reads the row without locking it.</summary>
     public Statement Peek(Guid id) => new(select, ("id", id, ColumnKind.Uuid));
 
     public TSaga Read(DbDataReader reader)
@@ -75,7 +75,7 @@ internal sealed class SagaMap<TSaga>
         return saga;
     }
 
-    /// <summary>What <see cref="Read"/> would give once the row is written.</summary>
+    /// <summary>Returns a copy equal to what <see cref="Read"/> would return once the row is written.</summary>
     private TSaga Copy(TSaga saga)
     {
         var copy = create();
@@ -172,7 +172,7 @@ internal sealed class SagaMap<TSaga>
             return (Name, value is null ? null : toStore(value), kind);
         }
 
-        /// <summary>Through the stored form: nothing is shared, and times have the database's microseconds.</summary>
+        /// <summary>Copies the value through its stored form, so that nothing is shared and times have the database's microsecond precision.</summary>
         public void Copy(TSaga from, TSaga to)
         {
             var stored = Parameter(from).Value switch

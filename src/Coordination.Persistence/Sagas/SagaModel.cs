@@ -10,8 +10,8 @@ internal sealed class SagaModel<TSaga>
     private readonly Lazy<SagaMap<TSaga>> map;
 
     /// <param name="create">Makes a context with the model.</param>
-    /// <param name="dialect">Of the database.</param>
-    /// <param name="table">What the model would say; null: it is asked.</param>
+    /// <param name="dialect">The database's SQL dialect.</param>
+    /// <param name="table">A precomputed mapping, or null to derive it from the model.</param>
     public SagaModel(Func<DbContext> create, SqlDialect dialect, SagaTable<TSaga>? table)
     {
         this.create = create;

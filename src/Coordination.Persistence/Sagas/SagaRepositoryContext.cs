@@ -4,7 +4,7 @@ using MassTransit.Saga;
 
 namespace Coordination.Persistence;
 
-/// <summary>One saga instance inside one unit of work: it is read with the row lock and written with the commit.</summary>
+/// <summary>A saga instance inside one unit of work, which loads it for update and writes it with the commit.</summary>
 internal sealed class UnitOfWorkSagaContext<TSaga, T> : ConsumeContextScope<T>, SagaRepositoryContext<TSaga, T>
     where TSaga : class, ISaga
     where T : class

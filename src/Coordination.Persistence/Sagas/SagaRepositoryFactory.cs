@@ -6,8 +6,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The saga repository on the unit of work: opening the transaction, the inbox row and the locked read of the saga row are one round trip;
-/// the write goes with the commit.
+/// The saga repository on the unit of work. It loads the saga's row with a lock or, in a group commit, with optimistic concurrency. The write is sent with the commit.
 /// </summary>
 internal sealed class SagaRepositoryFactory<TSaga>(
     IUnitOfWorkFactory units,
@@ -67,7 +66,7 @@ internal sealed class SagaRepositoryFactory<TSaga>(
             return;
         }
 
-        // No unit of work around the endpoint: one of its own, without an inbox.
+        // The endpoint has no unit of work, so create one without an inbox key.
         await using var work = units.Create();
         await body(work).ConfigureAwait(false);
         await work.CommitAsync(context.CancellationToken).ConfigureAwait(false);

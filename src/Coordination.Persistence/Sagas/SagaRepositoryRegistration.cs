@@ -10,8 +10,8 @@ namespace MassTransit;
 public static class CoordinationSagaRepository
 {
     /// <summary>
-    /// Keeps the saga in a table mapped by <typeparamref name="TContext"/> (a schema module's context): read under its row lock, written with the
-    /// commit. The entity needs <c>Guid CorrelationId</c> as key and an <c>int Version</c>.
+    /// Stores the saga in a table mapped by <typeparamref name="TContext"/> (a schema module's context). The row is read with a lock or, in a group commit, with
+    /// optimistic concurrency, and is written with the commit. The entity needs <c>Guid CorrelationId</c> as its key and an <c>int Version</c>.
     /// </summary>
     public static ISagaRegistrationConfigurator<TSaga> CoordinationRepository<TSaga, TContext>(
         this ISagaRegistrationConfigurator<TSaga> saga

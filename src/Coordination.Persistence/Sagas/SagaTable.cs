@@ -9,7 +9,7 @@ namespace Coordination.Persistence;
 internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> Columns)
     where TSaga : class
 {
-    /// <summary>As an EF Core model maps it.</summary>
+    /// <summary>Derives the table from an EF Core model.</summary>
     public static SagaTable<TSaga> Of(IModel model)
     {
         var entity =
@@ -19,9 +19,8 @@ internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> C
         return new(store.Name, [.. entity.GetProperties().Where(p => !p.IsShadowProperty()).Select(p => Column(p, store))]);
     }
 
-    /// <summary>
-    /// As a module's model maps it when nothing is converted or renamed but the key. This needs no model, and EF Core takes most of a second to build its first.
-    /// </summary>
+    /// <summary>Derives the table by convention, for a saga with no conversions and no renamed column except the key. This avoids building an EF
+    /// Core model; the first one takes most of a second.</summary>
     public static SagaTable<TSaga> Plain(string name, string key, IReadOnlyCollection<string> writtenOnce) =>
         new(
             name,
@@ -54,8 +53,8 @@ internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> C
 }
 
 /// <summary>One stored property of a saga.</summary>
-/// <param name="Property">Of the saga's type.</param>
-/// <param name="Name">Of the column.</param>
+/// <param name="Property">The property of the saga type.</param>
+/// <param name="Name">The column name.</param>
 /// <param name="IsWrittenOnce">Only an insertion writes it.</param>
 internal sealed record SagaColumn(PropertyInfo Property, string Name, bool IsWrittenOnce)
 {

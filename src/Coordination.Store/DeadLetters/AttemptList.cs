@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The failed attempts of a message at one endpoint, in order and bounded: how it began and how it ended, with a gap of numbers between when there were more
-/// than <see cref="Most"/>.
+/// The failed attempts of a message at one endpoint, in order. Beyond <see cref="Most"/> attempts, only the first and the last ones are
+/// retained, which leaves a gap in the numbering.
 /// </summary>
 internal static class AttemptList
 {
@@ -13,20 +13,20 @@ internal static class AttemptList
     public const int Last = 10;
     public const int Most = First + Last;
 
-    /// <summary>Adds what came later; its numbers go on where the earlier ones ended.</summary>
+    /// <summary>Appends later attempts, continuing the numbering of the earlier ones.</summary>
     public static IReadOnlyList<FailedAttempt> Then(this IReadOnlyList<FailedAttempt> earlier, IReadOnlyList<FailedAttempt> later)
     {
         var count = Count(earlier);
         return Bounded([.. earlier, .. later.Select(attempt => attempt with { Number = count + attempt.Number })]);
     }
 
-    /// <summary>How many there were, those left out among them.</summary>
+    /// <summary>Returns the total number of attempts, including omitted ones.</summary>
     public static int Count(IReadOnlyList<FailedAttempt> attempts) => attempts.Count == 0 ? 0 : attempts[^1].Number;
 
     public static string? Write(IReadOnlyList<FailedAttempt> attempts) =>
         attempts.Count == 0 ? null : JsonSerializer.Serialize(attempts, AttemptListJson.Default.IReadOnlyListFailedAttempt);
 
-    /// <summary>A team can store any text; what is no list of attempts counts as an empty one.</summary>
+    /// <summary>Parses the list. A team can store any text, so invalid JSON counts as an empty list.</summary>
     public static IReadOnlyList<FailedAttempt> Read(string? json)
     {
         try

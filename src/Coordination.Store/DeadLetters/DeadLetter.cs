@@ -4,43 +4,43 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Persistence;
 
-/// <summary>An arrived message to park.</summary>
+/// <summary>A received message to be stored as a dead letter.</summary>
 public sealed record ParkedMessage
 {
-    /// <summary>Where it arrived, for example <c>agent-refund</c>; a retry goes there again.</summary>
+    /// <summary>The receiving endpoint, for example <c>agent-refund</c>. A retry is sent there again.</summary>
     public required string Endpoint { get; init; }
 
     /// <summary>One of the contracts' reason codes.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>What was wrong, for a person; never exception text from an agent.</summary>
+    /// <summary>A readable description of the problem. It never contains exception text from an agent.</summary>
     public required string Detail { get; init; }
 
     /// <summary>The message; <see cref="OutgoingMessage.Destination"/> is where a retry sends it.</summary>
     public required OutgoingMessage Message { get; init; }
 
-    /// <summary>Attempts so far, when there were more than <see cref="Failures"/> tells.</summary>
+    /// <summary>The number of attempts so far, if it exceeds what <see cref="Failures"/> records.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>What failed in this delivery, the oldest first. Earlier deliveries are added from the database.</summary>
+    /// <summary>The failed attempts of this delivery, oldest first. Those of earlier deliveries are added from the database.</summary>
     public IReadOnlyList<FreshFailure> Failures { get; init; } = [];
 }
 
-/// <summary>An attempt of the delivery in hand that failed.</summary>
+/// <summary>A failed attempt of the current delivery.</summary>
 /// <param name="Number">Its number in this delivery, from 1.</param>
 /// <param name="Code">One of the contracts' reason codes.</param>
-/// <param name="Error">Type of the exception; null when no code of a handler failed.</param>
-/// <param name="Text">For a person; at most 500 characters, none of them a control character.</param>
-/// <param name="Ago">How long ago: the database turns it into a time of its own clock.</param>
+/// <param name="Error">The exception type, or null if the failure was not in a handler's code.</param>
+/// <param name="Text">A readable description of at most 500 characters, without control characters.</param>
+/// <param name="Ago">The time since the failure, from which a timestamp on the database's clock is computed.</param>
 public sealed record FreshFailure(int Number, string Code, string? Error, string? Text, TimeSpan Ago);
 
-/// <summary>An attempt that failed, as it is kept. For operators: it never leaves with a message.</summary>
+/// <summary>A stored failed attempt. It is for operators only and is never sent with a message.</summary>
 public sealed record FailedAttempt
 {
-    /// <summary>Counted over all deliveries of the message at its endpoint, from 1.</summary>
+    /// <summary>The attempt's number across all deliveries of the message to its endpoint, from 1.</summary>
     public required int Number { get; init; }
 
-    /// <summary>By the database's clock.</summary>
+    /// <summary>The time of the failure on the database's clock.</summary>
     public required DateTimeOffset At { get; init; }
 
     /// <summary>One of the contracts' reason codes.</summary>
@@ -49,20 +49,20 @@ public sealed record FailedAttempt
     /// <summary>Type of the exception.</summary>
     public string? Error { get; init; }
 
-    /// <summary>For a person; at most 500 characters.</summary>
+    /// <summary>A readable description of at most 500 characters.</summary>
     public string? Text { get; init; }
 }
 
-/// <summary>What has become of a dead letter.</summary>
+/// <summary>The states of a dead letter.</summary>
 public static class LetterState
 {
-    /// <summary>Waits for a person; stays until one decides.</summary>
+    /// <summary>The dead letter is retained until an operator resolves it.</summary>
     public const string Open = "open";
 
-    /// <summary>Sent on its way again.</summary>
+    /// <summary>The message was sent again.</summary>
     public const string Retried = "retried";
 
-    /// <summary>Given up, for a reason that is kept.</summary>
+    /// <summary>The message was discarded, and the reason is recorded.</summary>
     public const string Discarded = "discarded";
 
     /// <summary>Replaced by a version with another body.</summary>
@@ -74,14 +74,14 @@ public sealed record DeadLetter
 {
     public required long Id { get; init; }
 
-    /// <summary><c>in</c>: arrived and not handled; <c>out</c>: stored and not delivered.</summary>
+    /// <summary><c>in</c> for a message that was received but not handled; <c>out</c> for one that was stored but not delivered.</summary>
     public required string Direction { get; init; }
     public required string Endpoint { get; init; }
     public required string Reason { get; init; }
     public required string Detail { get; init; }
     public required DateTimeOffset ParkedAt { get; init; }
 
-    /// <summary>All attempts that failed, those left out of <see cref="Failures"/> among them.</summary>
+    /// <summary>The total number of failed attempts, including those omitted from <see cref="Failures"/>.</summary>
     public required int Attempts { get; init; }
     public required OutgoingMessage Message { get; init; }
 
@@ -91,14 +91,14 @@ public sealed record DeadLetter
     /// <summary>The first ten failed attempts and the last ten.</summary>
     public required IReadOnlyList<FailedAttempt> Failures { get; init; }
 
-    /// <summary>The letter this one is a new version of, or which was retried and failed again.</summary>
+    /// <summary>The id of the dead letter that this one is an edited version of, or whose retry failed again.</summary>
     public long? Replaces { get; init; }
     public long? ReplacedBy { get; init; }
 
-    /// <summary>When a person decided; null while it is open.</summary>
+    /// <summary>When an operator resolved the dead letter, or null while it is open.</summary>
     public DateTimeOffset? SettledAt { get; init; }
 
-    /// <summary>Who decided.</summary>
+    /// <summary>The operator who resolved the dead letter.</summary>
     public string? SettledBy { get; init; }
 
     /// <summary>Why it was discarded.</summary>
@@ -117,20 +117,20 @@ public sealed record DeadLetter
             : null;
 }
 
-/// <summary>Which dead letters; what is null does not matter.</summary>
+/// <summary>Selects dead letters. A null property matches all of them.</summary>
 public sealed record LetterFilter
 {
     public string? Reason { get; init; }
 
-    /// <summary>The run, for messages of one.</summary>
+    /// <summary>The id of the run that the messages belong to.</summary>
     public Guid? GroupId { get; init; }
 
     /// <summary>Contract, for example <c>step.execute.v1</c>.</summary>
     public string? MessageType { get; init; }
 
-    /// <summary>Those a person has decided about too.</summary>
+    /// <summary>Whether to include resolved dead letters.</summary>
     public bool Settled { get; init; }
 }
 
-/// <summary>What came of editing a letter: the new version's id, or everything that is wrong with the new body.</summary>
+/// <summary>The result of editing a dead letter: the new version's id, or all validation problems of the new body.</summary>
 public sealed record LetterEdit(long? NewId, IReadOnlyList<Problem> Problems);

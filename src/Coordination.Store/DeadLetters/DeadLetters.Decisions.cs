@@ -4,8 +4,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// What a person may decide: retry, edit, discard. Each turns an open letter into a settled one with who and when, guarded by its state, so that of two people
-/// only one decides. The row of a letter never changes otherwise.
+/// The operator's actions: retry, edit and discard. Each settles an open dead letter and records the operator and the time. The update is
+/// guarded by the state, so only one of two concurrent operators succeeds. The stored message itself never changes.
 /// </summary>
 internal sealed partial class DeadLetters
 {
@@ -23,11 +23,11 @@ internal sealed partial class DeadLetters
         return await IsCommittedAsync(work, cancellationToken);
     }
 
-    /// <summary>Retries with the commit of a unit of work, which fails (<see cref="GuardFailedException"/>) when the letter is not open any more.</summary>
+    /// <summary>Retries as part of a unit of work, whose commit throws <see cref="GuardFailedException"/> if the dead letter is no longer open.</summary>
     public void Retry(IUnitOfWork work, long id, OutgoingMessage message, string by)
     {
         work.Execute(Settle(id, LetterState.Retried, by, because: null) with { MustAffect = NotOpen });
-        // Its deliveries so far count no more, or the first redelivery would park it again.
+        // Reset the redelivery count, or the first redelivery would park the message again.
         work.Execute(
             new Statement($"DELETE FROM {redelivery} WHERE message_id = @message_id", ("message_id", message.MessageId, ColumnKind.Uuid))
         );
@@ -37,7 +37,7 @@ internal sealed partial class DeadLetters
             return;
         }
 
-        // A person wants it now: neither its old deadline nor its old place in the group holds any more.
+        // A manual retry is sent immediately, so the original deadline and group ordering no longer apply.
         work.Send(message with { ExpiresAt = null, Ordered = false });
     }
 
@@ -58,17 +58,17 @@ internal sealed partial class DeadLetters
             ("team", team, ColumnKind.Text)
         );
 
-    /// <summary>Gives up with the commit of a unit of work, which fails (<see cref="GuardFailedException"/>) when the letter is not open any more.</summary>
+    /// <summary>Discards as part of a unit of work, whose commit throws <see cref="GuardFailedException"/> if the dead letter is no longer open.</summary>
     public void Discard(IUnitOfWork work, long id, string because, string by) =>
         work.Execute(Settle(id, LetterState.Discarded, by, because) with { MustAffect = NotOpen });
 
-    /// <summary>What is wrong with a new body; empty when nothing is.</summary>
+    /// <summary>Validates a new body and returns its problems, if any.</summary>
     public static IReadOnlyList<Problem> Check(DeadLetter letter, byte[] body, ContractLimits? limits = null) =>
         MessageCheck
             .Read(letter.Message.Headers.GetValueOrDefault, letter.Message.MessageId.ToString("D"), body, limits ?? ContractLimits.Default)
             .Problems;
 
-    /// <summary>Makes the version with another body inside a unit of work; null when the letter is not open any more.</summary>
+    /// <summary>Creates a version with a new body inside a unit of work. Returns null if the dead letter is no longer open.</summary>
     public async Task<long?> EditAsync(IUnitOfWork work, long id, byte[] body, string by, CancellationToken cancellationToken)
     {
         var settled = await work.QueryAsync(

@@ -55,7 +55,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
     {
         StatementParameter[] keys = [("consumer_id", key.ConsumerId, ColumnKind.Uuid), ("message_id", key.MessageId, ColumnKind.Uuid)];
         await using var work = units.Create(alone: true);
-        // The upsert holds the row, so that the list can be read and written back.
+        // The upsert locks the row, so that the list can be read and written back.
         var (count, failures, now) = (
             await work.QueryAsync(
                 new Statement(
@@ -86,7 +86,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
         return count;
     }
 
-    /// <summary>What earlier deliveries left, and the letter that was retried when this message was parked before.</summary>
+    /// <summary>Loads the failures of earlier deliveries, and the retried dead letter if this message was parked before.</summary>
     private async Task<(DateTimeOffset Now, IReadOnlyList<FailedAttempt> Failures, long? Letter)> PastAsync(
         IUnitOfWork work,
         ParkedMessage message,
@@ -155,7 +155,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
         );
     }
 
-    /// <summary>Tells the letter that was retried which one came of it.</summary>
+    /// <summary>Links the retried dead letter to the new one that replaces it.</summary>
     private Statement Succeed(long earlier, ParkedMessage parked) =>
         new(
             $"""

@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>Text of strangers for a terminal or a browser: one line, bounded.</summary>
+/// <summary>Sanitizes untrusted text for a terminal or browser: one line of bounded length.</summary>
 internal static class FailureText
 {
     public const int Most = 500;

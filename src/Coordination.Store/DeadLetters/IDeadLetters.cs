@@ -3,37 +3,35 @@ using Coordination.Contracts;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Messages that could not be handled or delivered, parked with their reason until a person decides. What was decided is kept with who did it, for as long as
-/// <see cref="RetentionOptions.DeadLetters"/>.
+/// Stores messages that could not be handled or delivered, with the reason, until an operator resolves them. The resolution and the operator's
+/// name are retained for <see cref="RetentionOptions.DeadLetters"/>.
 /// </summary>
 public interface IDeadLetters
 {
-    /// <summary>
-    /// Parks a message that arrived (idempotent by endpoint and message id while it is open) and settles its delivery. Opens its own transaction.
-    /// </summary>
+    /// <summary>Parks a received message and settles its delivery, in a separate transaction. Idempotent per endpoint and message id while it is open.</summary>
     Task ParkAsync(ParkedMessage message, CancellationToken cancellationToken = default);
 
-    /// <summary>The newest first.</summary>
+    /// <summary>Lists matching dead letters, newest first.</summary>
     Task<IReadOnlyList<DeadLetter>> ListAsync(LetterFilter filter, int limit, CancellationToken cancellationToken = default);
 
-    /// <summary>Open ones, the newest first.</summary>
+    /// <summary>Lists open dead letters, newest first.</summary>
     Task<IReadOnlyList<DeadLetter>> ListAsync(string? reason, Guid? groupId, int limit, CancellationToken cancellationToken = default) =>
         ListAsync(new LetterFilter { Reason = reason, GroupId = groupId }, limit, cancellationToken);
 
-    /// <summary>Ids only, the oldest first: the order in which many are retried.</summary>
+    /// <summary>Lists the ids of matching dead letters, oldest first, which is the order of a bulk retry.</summary>
     Task<IReadOnlyList<long>> IdsAsync(LetterFilter filter, int limit, CancellationToken cancellationToken = default);
 
     Task<DeadLetter?> FindAsync(long id, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Puts it back on its way with its own message id, so that what was committed before is not repeated; false when it is not open. Should it fail again, it is
-    /// parked as a new letter.
+    /// Sends the message again with its original id, so that the inbox prevents committed work from being repeated. Returns false if the dead
+    /// letter is not open. If the message fails again, it becomes a new dead letter.
     /// </summary>
     Task<bool> RetryAsync(long id, string by, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Makes a version with another body, after the same checks as at the door of an endpoint, and with the same message id: nothing of it was committed under
-    /// that id, or the rest of it must not be repeated. Null when it is not open.
+    /// Creates a version with a new body, validated as an endpoint validates an incoming message. The message id stays the same, so any work
+    /// already committed under that id is not repeated. Returns null if the dead letter is not open.
     /// </summary>
     Task<LetterEdit?> EditAsync(
         long id,
@@ -43,12 +41,12 @@ public interface IDeadLetters
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Gives it up; false when it is not open.</summary>
+    /// <summary>Discards a dead letter. Returns false if it is not open.</summary>
     Task<bool> DiscardAsync(long id, string because, string by, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Counts a delivery of a message that was delivered before, in its own transaction, ahead of the handler; returns the count so far.
-    /// Bounds messages that kill the process that handles them.
+    /// Counts a redelivery in a separate transaction before the handler runs, and returns the count so far. This limits the redeliveries of a
+    /// poison message that crashes its process.
     /// </summary>
     Task<int> CountRedeliveryAsync(InboxKey key, CancellationToken cancellationToken = default);
 }

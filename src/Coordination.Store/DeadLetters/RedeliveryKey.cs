@@ -1,9 +1,9 @@
 namespace Coordination.Persistence;
 
-/// <summary>Under which the deliveries of a message to an endpoint are counted.</summary>
+/// <summary>The key under which the redeliveries of a message to an endpoint are counted.</summary>
 internal static class RedeliveryKey
 {
-    // The name that stored counts were made with.
+    // Stored counts are keyed by this name, so it must not change.
     private const string Name = "Coordination.Persistence.Guard";
 
     public static InboxKey Of(string endpoint, Guid messageId) =>

@@ -5,18 +5,18 @@ using System.Globalization;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Lets the fault suite end, freeze or cut off this process at an exact place. Off, a point costs the test of a constant. How it is switched on, and
-/// that it cannot be in production: <see cref="FailpointPlan"/>.
+/// Lets the fault suite kill, freeze or disconnect this process at an exact point in the code. A disabled failpoint costs one check of a
+/// constant. <see cref="FailpointPlan"/> describes how failpoints are enabled, which is impossible in production.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Failpoint
 {
-    /// <summary>A file to which every fault that is carried out adds the line <c>point count action process</c> first.</summary>
+    /// <summary>Names a file to which the line <c>point count action process</c> is appended before each fault is injected.</summary>
     private const string LogVariable = "COORD_FAILPOINT_LOG";
 
     private static readonly FailpointPlan Plan = FailpointPlan.Read(Environment.GetEnvironmentVariable);
 
-    // Static and readonly: the compiler of hot code knows it for a constant.
+    // Static and readonly, so that the JIT treats it as a constant in hot code.
     private static readonly bool On = Plan.Faults.Count > 0;
     private static readonly int[] Passed = new int[Plan.Faults.Count];
     private static readonly List<(FailpointCut What, Action Close)> Cuts = [];
@@ -26,7 +26,7 @@ public static class Failpoint
     /// <summary>Whether any fault is planned in this process.</summary>
     public static bool IsOn => On;
 
-    /// <summary>The process has come to a point of <see cref="Failpoints"/>.</summary>
+    /// <summary>Marks that the process has reached one of the <see cref="Failpoints"/>, and injects any fault planned there.</summary>
     public static void Hit(string point)
     {
         if (On)
@@ -35,15 +35,15 @@ public static class Failpoint
         }
     }
 
-    /// <summary>Whether this process makes a mistake of <see cref="PlantedBugs"/> on purpose.</summary>
+    /// <summary>Checks whether one of the <see cref="PlantedBugs"/> is enabled in this process.</summary>
     public static bool IsBroken(string bug) => Bug is not null && string.Equals(Bug, bug, StringComparison.Ordinal);
 
-    /// <summary>Says how connections of this process are closed when a fault asks for it.</summary>
+    /// <summary>Registers the action that closes this process's connections when a fault requires it.</summary>
     public static void OnCut(FailpointCut what, Action close)
     {
         if (!On)
         {
-            // Nobody will ask, and each would be kept for ever.
+            // The action would never be called, and storing it would leak memory.
             return;
         }
 
@@ -53,7 +53,7 @@ public static class Failpoint
         }
     }
 
-    /// <summary>Ends the start of a process that asks for faults where it must not, or asks for ones that do not exist.</summary>
+    /// <summary>Fails the startup of a process that enables failpoints in production or names unknown ones.</summary>
     internal static void RefuseInProduction()
     {
         if (Plan.Refusal is { } refusal)
@@ -104,7 +104,7 @@ public static class Failpoint
         }
     }
 
-    /// <summary>Stopped by a child, because a stopped process cannot wake itself; the thread at the point goes on last.</summary>
+    /// <summary>Uses a child process, because a stopped process cannot resume itself. The thread at the failpoint continues last.</summary>
     private static void Freeze(TimeSpan pause)
     {
         var self = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
@@ -129,13 +129,13 @@ public static class Failpoint
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FailpointCut
 {
-    /// <summary>Those to the database.</summary>
+    /// <summary>The database connections.</summary>
     Database,
 
-    /// <summary>Those to the broker.</summary>
+    /// <summary>The broker connections.</summary>
     Broker,
 }
 
-/// <summary>The fault <c>throw</c>: an exception no code expects.</summary>
+/// <summary>Thrown by the <c>throw</c> fault, to simulate an unexpected exception.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FailpointException(string point) : Exception($"Failpoint {point} was asked to throw.");

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// What the environment asks for: <c>COORD_FAILPOINT=W7:17:kill;D2:3:pause10s</c> acts at the 17th time W7 is reached and at the third of D2. It takes
-/// effect only with <c>COORD_FAILPOINTS_ENABLED=1</c> in an environment that is named and is not Production.
+/// The faults configured in the environment: <c>COORD_FAILPOINT=W7:17:kill;D2:3:pause10s</c> acts on the 17th hit of W7 and the third hit of D2.
+/// It requires <c>COORD_FAILPOINTS_ENABLED=1</c> and an explicit environment name other than Production.
 /// </summary>
 internal sealed record FailpointPlan
 {
@@ -31,7 +31,7 @@ internal sealed record FailpointPlan
             return Off;
         }
 
-        // As the host decides: a name that is not given means Production.
+        // As in the generic host, a missing environment name means Production.
         var environment = variable("DOTNET_ENVIRONMENT") ?? variable("ASPNETCORE_ENVIRONMENT");
         if (string.IsNullOrWhiteSpace(environment) || environment.Equals("Production", StringComparison.OrdinalIgnoreCase))
         {
@@ -87,7 +87,7 @@ internal sealed record FailpointPlan
         };
 }
 
-/// <summary>One fault: at which pass of which point what happens.</summary>
+/// <summary>A fault: the action to take on a given hit of a failpoint.</summary>
 internal sealed record PlannedFault(string Point, int Count, FailpointAction Action, TimeSpan Pause);
 
 internal enum FailpointAction

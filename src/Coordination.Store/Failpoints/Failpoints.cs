@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Coordination.Persistence;
 
-/// <summary>The places where the fault suite stops, freezes or cuts off a process, one for each step that a crash can fall between.</summary>
+/// <summary>The points at which the fault suite kills, freezes or disconnects a process: one for each gap between operations where a crash can occur.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Failpoints
 {
@@ -15,13 +15,13 @@ public static class Failpoints
     /// <summary>The claim of a step is committed and its delivery acknowledged; the agent has not run.</summary>
     public const string IntentCommitted = "W3";
 
-    /// <summary>The agent has returned, whatever it does outside is done; nothing of it is recorded.</summary>
+    /// <summary>The agent has returned and its external work is done; nothing is recorded yet.</summary>
     public const string EffectDone = "W4";
 
     /// <summary>Everything a unit of work writes is known; COMMIT has not been sent.</summary>
     public const string BeforeCommit = "W5";
 
-    /// <summary>COMMIT is on its way; its answer is not known.</summary>
+    /// <summary>COMMIT has been sent; its result is not known.</summary>
     public const string CommitSent = "W6";
 
     /// <summary>A message's unit of work is committed; the message is not acknowledged.</summary>
@@ -33,7 +33,7 @@ public static class Failpoints
     /// <summary>The last moment before the acknowledgement: a channel that is rebuilt here has another generation of delivery tags.</summary>
     public const string BeforeAcknowledgement = "W9";
 
-    /// <summary>A stored message is in the relay's hands, not published.</summary>
+    /// <summary>The relay has taken a stored message and has not published it yet.</summary>
     public const string RowClaimed = "D1";
 
     /// <summary>A stored message is published, not confirmed.</summary>
@@ -42,10 +42,10 @@ public static class Failpoints
     /// <summary>A stored message is confirmed; its row is still there.</summary>
     public const string Confirmed = "D3";
 
-    /// <summary>The statement that removes confirmed rows is on its way; its answer is not known.</summary>
+    /// <summary>The statement that deletes confirmed rows has been sent; its result is not known.</summary>
     public const string MarkSent = "D4";
 
-    /// <summary>Confirmed rows are removed; the relay still counts them as its own.</summary>
+    /// <summary>Confirmed rows are deleted; the relay still tracks them as in flight.</summary>
     public const string Marked = "D5";
 
     /// <summary>A saga's row is locked and read.</summary>
@@ -54,7 +54,7 @@ public static class Failpoints
     /// <summary>A saga has made its transition; it is not committed.</summary>
     public const string SagaMoved = "S2";
 
-    /// <summary>A run's transition is committed and its messages are the relay's.</summary>
+    /// <summary>A run's transition is committed and its messages have been passed to the relay.</summary>
     public const string SagaCommitted = "S3";
 
     /// <summary>A submission is committed; the caller has not been told.</summary>
@@ -69,16 +69,16 @@ public static class Failpoints
     /// <summary>A vote is taken, before the commit.</summary>
     public const string VoteTaken = "C1";
 
-    /// <summary>A ballot's voting has come to its end, before the commit.</summary>
+    /// <summary>A ballot's voting has ended, before the commit.</summary>
     public const string TallyReached = "C2";
 
-    /// <summary>A ballot's decision, or the end of its voting, is committed; its messages are the relay's.</summary>
+    /// <summary>A ballot's decision, or the end of its voting, is committed; its messages have been passed to the relay.</summary>
     public const string DecisionCommitted = "C3";
 
     /// <summary>A vote is committed.</summary>
     public const string VoteCommitted = "C4";
 
-    /// <summary>A ballot is opened and committed; nobody has been asked.</summary>
+    /// <summary>A ballot is opened and committed; no voter has been asked yet.</summary>
     public const string BallotCommitted = "C5";
 
     /// <summary>The intent of an effect is committed; the call has not been made.</summary>
@@ -90,16 +90,16 @@ public static class Failpoints
     /// <summary>The outcome of an effect is committed; the agent does not know it yet.</summary>
     public const string EffectRecorded = "E3";
 
-    /// <summary>As <see cref="EffectIntended"/>, of an effect by which a step is undone.</summary>
+    /// <summary>Like <see cref="EffectIntended"/>, for an effect of a compensation.</summary>
     public const string UndoIntended = "U1";
 
-    /// <summary>As <see cref="EffectMade"/>, of an effect by which a step is undone.</summary>
+    /// <summary>Like <see cref="EffectMade"/>, for an effect of a compensation.</summary>
     public const string UndoMade = "U2";
 
-    /// <summary>As <see cref="EffectRecorded"/>, of an effect by which a step is undone.</summary>
+    /// <summary>Like <see cref="EffectRecorded"/>, for an effect of a compensation.</summary>
     public const string UndoRecorded = "U3";
 
-    /// <summary>All of them.</summary>
+    /// <summary>All failpoints.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
         Delivered,

@@ -3,8 +3,7 @@ using System.ComponentModel;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Mistakes a process makes on purpose when <see cref="FailpointPlan"/> lets it: a fault suite that does not find them is no evidence. Each is one condition at the
-/// place where the right thing is done.
+/// Deliberate bugs that <see cref="FailpointPlan"/> can enable, to prove that the fault suite detects them. Each is a single condition next to the correct code.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlantedBugs
@@ -15,12 +14,12 @@ public static class PlantedBugs
     /// <summary>An effect is recorded as done before it is done.</summary>
     public const string OutcomeBeforeCall = "outcome-before-call";
 
-    /// <summary>A worker whose lease has run out goes on, and the journal lets it.</summary>
+    /// <summary>A worker continues after its lease has expired, and the journal does not fence it.</summary>
     public const string NoFence = "no-fence";
 
-    /// <summary>An effect's key is another one in each attempt.</summary>
+    /// <summary>An effect's key changes with each attempt.</summary>
     public const string KeyWithAttempt = "key-with-attempt";
 
-    /// <summary>All of them.</summary>
+    /// <summary>All planted bugs.</summary>
     public static IReadOnlyList<string> All { get; } = [AckBeforeCommit, OutcomeBeforeCall, NoFence, KeyWithAttempt];
 }

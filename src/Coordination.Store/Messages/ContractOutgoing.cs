@@ -2,7 +2,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Persistence;
 
-/// <summary>Makes outgoing messages of contracts: body as plain JSON, envelope as headers.</summary>
+/// <summary>Creates outgoing messages from contracts, with the body as plain JSON and the envelope as headers.</summary>
 public static class ContractOutgoing
 {
     /// <summary>A command or reply for one endpoint, for example <c>agent-refund</c>. The broker must be able to route it.</summary>
@@ -10,7 +10,7 @@ public static class ContractOutgoing
     public static OutgoingMessage To(string endpoint, object message, Envelope envelope) =>
         Make(Wire.Address(endpoint), message, envelope, mandatory: true);
 
-    /// <summary>An event for whoever listens.</summary>
+    /// <summary>Creates an event for any subscribers.</summary>
     /// <exception cref="ArgumentException">The message is no contract or is larger than 256 KB.</exception>
     public static OutgoingMessage Publish(object message, Envelope envelope)
     {

@@ -3,10 +3,10 @@ using Coordination.Contracts;
 
 namespace Coordination.Persistence;
 
-/// <summary>Makes envelopes of this process' messages: who sends, what caused it, hops counted down, trace carried on.</summary>
+/// <summary>Creates the envelopes of this process's messages: it sets sender and cause, decrements the hop count and propagates the trace.</summary>
 public sealed class EnvelopeFactory(Sender self, TimeProvider clock)
 {
-    /// <summary>Who this process is.</summary>
+    /// <summary>The sender identity of this process.</summary>
     public Sender Self { get; } = self;
 
     /// <summary>The first message of a transaction.</summary>

@@ -1,8 +1,8 @@
 namespace Coordination.Persistence;
 
-/// <summary>Knows that work has stood still: a message keeps the deadline that it was sent with, while what it belongs to has more time by now.</summary>
+/// <summary>Accounts for pauses: a message keeps the deadline it was sent with, although a pause may since have extended the deadline of its work.</summary>
 internal interface IMovedDeadlines
 {
-    /// <summary>How far a deadline that was set then may have moved on, at most.</summary>
+    /// <summary>Returns the maximum by which a deadline set at the given time may have been extended.</summary>
     ValueTask<TimeSpan> SinceAsync(DateTimeOffset since, CancellationToken cancellationToken);
 }

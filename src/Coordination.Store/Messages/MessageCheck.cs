@@ -4,8 +4,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// What can be said of a message without asking anybody: size, contract, version, JSON and rules of the body, then the envelope, then that both name the same
-/// run and step. The guard asks it of what arrives, an edited dead letter is held to the same.
+/// Validates a message without any lookup: size, contract, version, JSON and body rules, then the envelope, then that both name the same run and
+/// step. It applies to incoming messages and to edited dead letters.
 /// </summary>
 internal static class MessageCheck
 {

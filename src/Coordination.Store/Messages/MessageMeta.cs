@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Coordination.Persistence;
 
-/// <summary>The parts of a message nobody searches by, kept together as JSON in one column.</summary>
+/// <summary>The parts of a message that no query filters on, stored as JSON in one column.</summary>
 internal sealed record MessageMeta
 {
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
@@ -35,7 +35,7 @@ internal sealed record MessageMeta
         return meta == Empty ? null : JsonSerializer.Serialize(meta, MessageMetaJson.Default.MessageMeta);
     }
 
-    /// <summary>A team can store any text. What cannot be read has no headers, so its message is parked as invalid and stops no other.</summary>
+    /// <summary>Parses the column. A team can store any text; invalid JSON yields no headers, so that message is parked and blocks no other.</summary>
     public static MessageMeta Read(string? json)
     {
         try

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Coordination.Persistence;
 
-/// <summary>A message as it is stored and as it leaves: the body is bytes and is never parsed again.</summary>
+/// <summary>A message as it is stored and sent. The body is opaque bytes and is never parsed again.</summary>
 public sealed record OutgoingMessage
 {
     /// <summary>
@@ -16,14 +16,14 @@ public sealed record OutgoingMessage
     /// <summary>Transport address, for example <c>exchange:agent-refund</c>.</summary>
     public required string Destination { get; init; }
 
-    /// <summary>Contract name and major, for example <c>step.execute.v1</c>, or message URNs. For people and filters.</summary>
+    /// <summary>The contract name and major version, such as <c>step.execute.v1</c>, or message URNs. Used for display and filtering.</summary>
     public required string MessageType { get; init; }
 
     public required string ContentType { get; init; }
 
     public required byte[] Body { get; init; }
 
-    /// <summary>Transport headers, the envelope's among them.</summary>
+    /// <summary>The transport headers, including those of the envelope.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = EmptyHeaders;
 
     public Guid? CorrelationId { get; init; }
@@ -34,34 +34,34 @@ public sealed record OutgoingMessage
     public string? ResponseAddress { get; init; }
     public string? FaultAddress { get; init; }
 
-    /// <summary>What the message belongs to, for a run its id: lists and filters use it.</summary>
+    /// <summary>The group that the message belongs to, such as a run's id. Lists and filters use it.</summary>
     public Guid? GroupId { get; init; }
 
     /// <summary>
-    /// Messages of one <see cref="GroupId"/> with this set leave in commit order. Only for producers that commit one at a time per group
-    /// (a saga holds its row lock); never for timers.
+    /// Whether the message is sent in commit order with the other ordered messages of its <see cref="GroupId"/>. Only for producers that commit
+    /// one at a time per group (a saga holds its row lock), and never for timers.
     /// </summary>
     public bool Ordered { get; init; }
 
-    /// <summary>The broker must be able to route it; otherwise it stays pending with its reason. Events without a declared subscriber: false.</summary>
+    /// <summary>Whether the broker must route the message; if it cannot, the row stays pending with the reason. False for events without a declared subscriber.</summary>
     public bool Mandatory { get; init; } = true;
 
-    /// <summary>It goes before what waits at its endpoint. For the few that others must not hold up, such as a cancellation.</summary>
+    /// <summary>Whether the message overtakes those waiting at its endpoint. For the few that must not be delayed, such as a cancellation.</summary>
     public bool Urgent { get; init; }
 
-    /// <summary>Makes it a timer: leaves this long after the commit by the database clock.</summary>
+    /// <summary>Makes the message a timer, which is sent this long after the commit on the database's clock.</summary>
     public TimeSpan? Delay { get; init; }
 
     /// <summary>Handle for moving and cancelling a timer.</summary>
     public Guid? Token { get; init; }
 
-    /// <summary>Dropped instead of sent after this moment.</summary>
+    /// <summary>The time after which the message is dropped instead of sent.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
     private static readonly IReadOnlyDictionary<string, string> EmptyHeaders = new Dictionary<string, string>(0);
 }
 
-/// <summary>A row of the outbox: a message with its place and its tries.</summary>
+/// <summary>An outbox row: a message with its sequence number and its count of failed deliveries.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OutboxRow
 {
@@ -72,6 +72,6 @@ public sealed record OutboxRow
     /// <summary>Failed deliveries so far (a broker that cannot be reached does not count).</summary>
     public int Attempts { get; init; }
 
-    /// <summary>The database's word for who wrote it, when that was another role than this process'.</summary>
+    /// <summary>The role that wrote the row, as attested by the database, if it is not this process's role.</summary>
     internal string? Writer { get; init; }
 }

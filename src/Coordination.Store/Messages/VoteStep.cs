@@ -3,9 +3,8 @@ using System.Text;
 
 namespace Coordination.Persistence;
 
-/// <summary>
-/// The step under which a vote is claimed. The voters of a ballot share its id, so the name is in it; no step of a plan can have the <c>~</c>. At most 64 characters.
-/// </summary>
+/// <summary>Builds the step id under which a vote is claimed, of at most 64 characters. It includes the voter's name, because all voters share
+/// the ballot's id. No step of a plan can contain the <c>~</c>.</summary>
 internal static class VoteStep
 {
     public static string Of(int round, string voter)

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Coordination.Persistence;
 
-/// <summary>Histograms of times, whose percentiles are good for a millisecond as for a day.</summary>
+/// <summary>Creates duration histograms whose buckets give useful percentiles from a millisecond to a week.</summary>
 internal static class Durations
 {
     private static readonly double[] Seconds =

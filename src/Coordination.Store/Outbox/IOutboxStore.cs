@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Coordination.Persistence;
 
-/// <summary>The outbox table as its relay sees it. All times are the database's.</summary>
+/// <summary>The relay's operations on the outbox table. All times are on the database's clock.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOutboxStore
 {
@@ -13,8 +13,8 @@ public interface IOutboxStore
     Task<IReadOnlyList<OutboxRow>> ClaimDueAsync(int limit, TimeSpan lease, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The same for rows of these endpoints alone, whatever is due before them, and also for those that were put off by a process that could not send them; of an ordered
-    /// group the first row at most. It looks at all that is due: not for every day's work.
+    /// Claims rows for the given endpoints only, regardless of older due rows, including rows postponed by a process that could not send them.
+    /// It returns at most the first row of an ordered group. It scans all due rows, so it is not for routine use.
     /// </summary>
     Task<IReadOnlyList<OutboxRow>> ClaimDueForAsync(
         IReadOnlyCollection<string> endpoints,
@@ -26,42 +26,42 @@ public interface IOutboxStore
     /// <summary>Time until the next row is due (zero or less: now); null when the table is empty.</summary>
     Task<TimeSpan?> NextDueAsync(CancellationToken cancellationToken);
 
-    /// <summary>Of the given ids, and for the group, says whether an older ordered row is still pending.</summary>
+    /// <summary>Checks whether the group has a pending ordered row that is older than the given id.</summary>
     Task<bool> HasOlderAsync(Guid groupId, long id, CancellationToken cancellationToken);
 
     /// <summary>Removes delivered rows.</summary>
     Task DeleteAsync(IReadOnlyList<long> ids, CancellationToken cancellationToken);
 
-    /// <summary>Embedded mode: the rows are handed over and stay until their receiver has committed; only a crash or the lease makes them due again.</summary>
+    /// <summary>Marks rows as handed over in embedded mode. They remain until the receiver commits, and become due again only after a crash or lease expiry.</summary>
     Task HandedOverAsync(IReadOnlyList<long> ids, TimeSpan lease, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Records a failed delivery: due again after <paramref name="delay"/>. With <paramref name="counts"/> the tries rise by one (a broker that cannot be reached
-    /// does not count).
+    /// Records a failed delivery and makes the rows due again after <paramref name="delay"/>. If <paramref name="counts"/> is true, it
+    /// increments their attempt count (an unreachable broker does not count).
     /// </summary>
     Task PostponeAsync(IReadOnlyList<long> ids, string error, TimeSpan delay, bool counts, CancellationToken cancellationToken);
 
     /// <summary>Moves a row to the dead letters, in one transaction.</summary>
     Task ParkAsync(long id, string reason, string detail, CancellationToken cancellationToken);
 
-    /// <summary>Embedded mode, at start: everything handed over before the last process ended is due now. Timers keep their time. Returns the number of rows.</summary>
+    /// <summary>At startup in embedded mode, makes all rows that the previous process handed over due now, and returns their number. Timers keep their time.</summary>
     Task<int> RecoverHandedOverAsync(CancellationToken cancellationToken);
 
-    /// <summary>Figures for health checks and metrics.</summary>
+    /// <summary>Returns statistics for health checks and metrics.</summary>
     Task<OutboxFigures> FiguresAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>
-/// The outbox in figures. Exact while the table has at most 5,000 rows. Beyond it the numbers are estimates of the database, and with more than 5,000 timers the
-/// backlog leaves out messages that are due later than the first 5,000 rows.
+/// Outbox statistics, exact while the table has at most 5,000 rows. Beyond that they are the database's estimates, and with more than 5,000
+/// timers the backlog omits messages that are due later than the first 5,000 rows.
 /// </summary>
-/// <param name="Backlog">Rows that are no waiting timers.</param>
+/// <param name="Backlog">The number of rows other than pending timers.</param>
 /// <param name="Timers">Timers not due yet.</param>
 /// <param name="OldestDue">How long the oldest due row waits; zero when none is due. Always exact.</param>
-/// <param name="Dead">Dead letters open.</param>
+/// <param name="Dead">The number of open dead letters.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OutboxFigures(long Backlog, long Timers, TimeSpan OldestDue, long Dead)
 {
-    /// <summary>The database takes no changes: a standby, or one that an administrator has closed.</summary>
+    /// <summary>Whether the database is read-only, as a standby or by an administrator's setting.</summary>
     public bool IsReadOnly { get; init; }
 }

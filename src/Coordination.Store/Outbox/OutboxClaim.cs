@@ -2,33 +2,30 @@ namespace Coordination.Persistence;
 
 /// <summary>
 /// The statement that claims due rows, at a cost that does not depend on the size of the table:
-/// 1. look at the rows that are due longest, a bounded number (<c>seen</c>);
-/// 2. of each ordered group among them find the oldest row (<c>first</c>). Where it is not due (leased, postponed, on its way from memory) the group cannot
-///    leave now; else walk from it in the order of the group, every group as far as its share of the claim (<c>walk</c>), whatever the order in which the
-///    rows have become due;
-/// 3. the turn of an unordered row is its due time, the turn of a group's rows that of the first of them to be due (<c>turns</c>);
-/// 4. lock and take as many as wanted, passing over what another process is claiming (<c>due</c>);
-/// 5. of each ordered group among these find the first older row that was not taken (<c>gap</c>), and let go what lies behind it.
-/// Rows seen here can only vanish (delivered) while the statement runs, and a group's rows are committed in the order of their ids: what looks like a
-/// head is one, without any lock that would make claims wait for each other.
+/// 1. Read a bounded number of the rows that have been due longest (<c>seen</c>).
+/// 2. Find the oldest row of each ordered group among them (<c>first</c>). If it is not due (leased, postponed or being sent from memory),
+///    skip the group. Otherwise walk the group in id order, regardless of due times, up to its share of the claim (<c>walk</c>).
+/// 3. Rank an unordered row by its due time, and a group's rows by the earliest due time in the group (<c>turns</c>).
+/// 4. Lock as many rows as requested, skipping those that another process is claiming (<c>due</c>).
+/// 5. In each ordered group, find the first older row that was not locked (<c>gap</c>), and leave the rows after it unclaimed.
+/// While the statement runs, the rows it has read can only disappear (by delivery), and a group's rows are committed in id order.
+/// So a row that appears to be the head of its group is the head, and claims need no lock that would make them wait for each other.
 /// </summary>
 internal sealed class OutboxClaim
 {
-    /// <summary>Due rows looked at for each row wanted.</summary>
+    /// <summary>The number of due rows read per requested row.</summary>
     private const int Width = 4;
 
-    /// <summary>Rows tried for each row wanted: others may be claiming some of them at this moment.</summary>
+    /// <summary>The number of candidates per requested row, because other processes may be claiming some of them.</summary>
     private const int Spare = 2;
 
-    /// <summary>How long a row that is due and blocked stands aside when too many of them are in the way.</summary>
+    /// <summary>How long a due but blocked row is postponed when too many such rows hide the others.</summary>
     private const int AsideMilliseconds = 100;
 
-    /// <summary>
-    /// A timer that a dying process held comes again after this, whatever the lease: deadlines hold by a few seconds. One that comes twice has no second effect.
-    /// </summary>
+    /// <summary>The maximum lease of a timer, so that deadlines hold within seconds if its process dies. A timer that fires twice has no second effect.</summary>
     private const int TimerMilliseconds = 8_000;
 
-    /// <summary>No row is put off for longer than this, in milliseconds.</summary>
+    /// <summary>The longest time by which a row is postponed, in milliseconds.</summary>
     private const int LongestPostponed = 60_000;
 
     private const string Now = "(SELECT t FROM clock)";
@@ -45,7 +42,7 @@ internal sealed class OutboxClaim
                     AND (p.handed_over_at IS NULL OR p.due_at <= {Now}) ORDER BY p.id LIMIT 1)
                 """;
 
-        // Limits stand in the text: for a parameter the planner expects a tenth of the table.
+        // The limits are literals, because for a parameter the planner estimates a tenth of the table.
         var look = $"""
             WITH RECURSIVE clock AS MATERIALIZED (SELECT {sql.Now} AS t),
             seen AS MATERIALIZED (
@@ -93,8 +90,8 @@ internal sealed class OutboxClaim
     public string Claim { get; }
 
     /// <summary>
-    /// The same for rows of the endpoints in <c>@endpoints</c>, those too that some process has put off because it could not send them. Its cost grows with what is due:
-    /// an index for it would be paid by every message.
+    /// Builds the claim for the endpoints in <c>@endpoints</c>, including rows postponed by a process that could not send them. Its cost grows
+    /// with the number of due rows; an index for it would slow down every message.
     /// </summary>
     public static string ForEndpoints(SqlDialect sql, string outbox, int limit) =>
         $"""
@@ -111,15 +108,14 @@ internal sealed class OutboxClaim
             {Taken(sql)}
             """;
 
-    // Whoever takes a row has not put it off: no other process takes it meanwhile.
+    // Clearing last_error marks the row as no longer postponed, so that no other process claims it during the lease.
     private static string Take(SqlDialect sql, string outbox) =>
         $"UPDATE {outbox} SET due_at = (SELECT {sql.NowPlus(
             $"CASE WHEN token IS NULL OR @lease < {TimerMilliseconds} THEN @lease ELSE {TimerMilliseconds} END"
         )}), handed_over_at = NULL, last_error = NULL";
 
     /// <summary>
-    /// When all that is looked at is due and more waits behind it, those that are blocked stand aside for a moment. Else one long group whose head is
-    /// stuck would hide everything behind it.
+    /// Briefly postpones blocked rows when the scan window is full of due rows. Otherwise one long group with a stuck head would hide all rows after it.
     /// </summary>
     public string Aside { get; }
 }

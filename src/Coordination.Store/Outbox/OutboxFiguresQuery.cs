@@ -1,13 +1,13 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Reads the figures without counting a large table: the rows due first are looked at, up to <see cref="Exact"/>. When that was all, the figures are exact.
-/// Otherwise the messages are those seen or, when no timer was among them, an estimate of all rows without a timer's token, and the timers are an estimate. The
-/// estimates are the database's own, as of its last vacuum or analysis.
+/// Reads the outbox statistics without counting a large table. It scans up to <see cref="Exact"/> rows in due order, and is exact if those are
+/// all. Otherwise it estimates the timers. The backlog is then the messages scanned or, if the scan found no timer, an estimate of all rows
+/// without a token. The estimates are the database's, as of its last VACUUM or ANALYZE.
 /// </summary>
 internal sealed class OutboxFiguresQuery
 {
-    /// <summary>Figures up to this are counted.</summary>
+    /// <summary>Counts up to this value are exact.</summary>
     public const int Exact = 5_000;
 
     private readonly SqlDialect sql;
@@ -59,7 +59,7 @@ internal sealed class OutboxFiguresQuery
         return rows[0];
     }
 
-    /// <summary>What was seen of the table, and estimates of the whole where it was not all.</summary>
+    /// <summary>Combines the scanned counts with the table's estimates, if the scan was incomplete.</summary>
     internal static OutboxFigures Figures(Counts seen, Counts? rough, long? roughDead, TimeSpan oldestDue) =>
         new(
             rough is { } all && seen.Timers == 0 ? Math.Max(seen.Rows, all.Rows - all.Timers) : seen.Rows - seen.Timers,

@@ -2,12 +2,10 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
-/// <summary>How the outbox delivers.</summary>
+/// <summary>Settings for outbox delivery.</summary>
 public sealed class OutboxOptions
 {
-    /// <summary>
-    /// Messages under way at the same time, to the broker or to endpoints of this process; more stay in the table until there is room. 1 to 100,000.
-    /// </summary>
+    /// <summary>The maximum number of messages in flight to the broker or to local endpoints, 1 to 100,000. Further messages wait in the table.</summary>
     public int MaxInFlight { get; set; } = 10_000;
 
     /// <summary>
@@ -16,22 +14,22 @@ public sealed class OutboxOptions
     /// </summary>
     public bool HandOver { get; set; } = true;
 
-    /// <summary>Rows one claim of the sweep takes at most; with more due the next follows at once. 1 to 5,000.</summary>
+    /// <summary>The maximum number of rows per claim of the sweep, 1 to 5,000. If more are due, the next claim follows immediately.</summary>
     public int SweepBatch { get; set; } = 100;
 
-    /// <summary>Longest time between two looks at the table; 100 ms where runs are hosted. 50 ms to 1 minute.</summary>
+    /// <summary>The longest interval between two polls of the table, 50 ms to 1 minute. A process that hosts runs uses 100 ms.</summary>
     public TimeSpan SweepInterval { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a claimed row belongs to the instance that claimed it. 1 second to 10 minutes; above <see cref="PublishTimeout"/>. A timer is claimed for 8 seconds at most.</summary>
     public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Own deadline of every publish; after it the outcome is unknown and the message is sent again with the same id.</summary>
+    /// <summary>The timeout of each publish. After it, the outcome is unknown and the message is sent again with the same id.</summary>
     public TimeSpan PublishTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Refusals by the broker before a message is parked. 1 to 100.</summary>
+    /// <summary>The number of rejections by the broker after which a message becomes a dead letter. 1 to 100.</summary>
     public int MaxAttempts { get; set; } = 12;
 
-    /// <summary>First delay after a refusal; doubles up to a minute, so the defaults park after about four minutes.</summary>
+    /// <summary>The initial backoff after a rejection. It doubles up to a minute, so with the defaults a message is parked after about four minutes.</summary>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Embedded mode: how long a message handed over in memory may stay unhandled before it is handed over again.</summary>

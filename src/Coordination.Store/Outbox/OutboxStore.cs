@@ -4,12 +4,12 @@ using System.Data.Common;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The outbox table in SQL that both databases understand. A row is pending until it is deleted, in embedded mode until it is handed over; its due
-/// time is all the state there is.
+/// Implements the outbox in SQL that both databases support. A row is pending until it is deleted or, in embedded mode, handed over. Its due
+/// time is its only scheduling state.
 /// </summary>
 internal sealed class OutboxStore : IOutboxStore
 {
-    /// <summary>Rows of an ordered group that are postponed with its head, by distance in ids.</summary>
+    /// <summary>The id range after a group's head within which the group's rows are postponed together with it.</summary>
     private const int Followers = 500;
 
     private readonly IUnitOfWorkFactory units;
@@ -60,7 +60,7 @@ internal sealed class OutboxStore : IOutboxStore
         return Live(claimed);
     }
 
-    /// <summary>Rows whose time to be delivered is over are removed.</summary>
+    /// <summary>Runs the claim and deletes the claimed rows that have expired.</summary>
     private async Task<IReadOnlyList<(OutboxRow Row, bool Expired)>> ClaimAsync(
         IUnitOfWork work,
         Statement claim,
@@ -120,7 +120,7 @@ internal sealed class OutboxStore : IOutboxStore
     public async Task PostponeAsync(IReadOnlyList<long> ids, string error, TimeSpan delay, bool counts, CancellationToken cancellationToken)
     {
         var notes = counts ? await NotesAsync(ids, error, cancellationToken) : [];
-        // One moment for all: rows of a group become due in their order.
+        // Use one timestamp for all rows, so that the rows of a group become due in order.
         var later = $"(SELECT {sql.NowPlus("@delay")})";
         await RunUnhurriedAsync(
             cancellationToken,
@@ -133,8 +133,8 @@ internal sealed class OutboxStore : IOutboxStore
                     ("error", error, ColumnKind.Text),
                     ("tries", counts ? 1 : 0, ColumnKind.Int32)
                 ),
-                // The rest of an ordered group cannot leave before its head: postponed with it, it does not have to be looked at by every claim. Of a very long
-                // group the nearest, so that this too has a bound.
+                // The rest of an ordered group cannot be sent before its head. Postpone it too, so that not every claim has to scan it. To bound
+                // the cost, only the nearest rows of a very long group are postponed.
                 new Statement(
                     $"""
                 UPDATE {outbox} SET due_at = {later} WHERE due_at < {later} AND id IN (
@@ -152,9 +152,7 @@ internal sealed class OutboxStore : IOutboxStore
         );
     }
 
-    /// <summary>
-    /// What a counted try adds to the lists of failed attempts. Read beforehand: nobody else touches a row that this process has claimed.
-    /// </summary>
+    /// <summary>Builds the updates that record a failed attempt. Reading first is safe, because no other process changes a claimed row.</summary>
     private async Task<IReadOnlyList<Statement>> NotesAsync(IReadOnlyList<long> ids, string error, CancellationToken cancellationToken) =>
         await units.QueryAsync(
             new Statement($"SELECT {Tried}, id FROM {outbox} WHERE {sql.AnyOf("id", "@ids")}", Ids(ids)),
@@ -168,7 +166,7 @@ internal sealed class OutboxStore : IOutboxStore
 
     private string Tried => $"attempts, failures, {sql.Now}";
 
-    /// <summary>The failed attempts of a row, as <see cref="Tried"/> reads it, with one more.</summary>
+    /// <summary>Returns a row's failed attempts, read with <see cref="Tried"/>, plus a new one.</summary>
     private IReadOnlyList<FailedAttempt> Failures(DbDataReader reader, string code, string error)
     {
         var earlier = AttemptList.Read(reader.IsDBNull(1) ? null : reader.GetString(1));
@@ -219,7 +217,7 @@ internal sealed class OutboxStore : IOutboxStore
     }
 
     public async Task<int> RecoverHandedOverAsync(CancellationToken cancellationToken) =>
-        // Rows within their grace time too: there is no other process that could be delivering them.
+        // Include rows within their grace period, because no other process could be delivering them.
         await units.ExecuteAsync(
             new Statement(
                 $"UPDATE {outbox} SET due_at = {sql.Now}, handed_over_at = NULL "
@@ -244,7 +242,7 @@ internal sealed class OutboxStore : IOutboxStore
 
     private Statement Delete(long[] ids) => new($"DELETE FROM {outbox} WHERE {sql.AnyOf("id", "@ids")}", Ids(ids));
 
-    /// <summary>What is lost of these in a crash of the database is done again: a second delivery, which the inbox absorbs.</summary>
+    /// <summary>Commits asynchronously. Losing these writes in a database crash only causes a second delivery, which the inbox deduplicates.</summary>
     private async Task RunUnhurriedAsync(CancellationToken cancellationToken, params Statement[] statements)
     {
         await using var work = units.Create();

@@ -7,10 +7,10 @@ internal sealed class CommitPlace(CommitRequest sender, Guid messageId) : EarlyP
 
     public override bool IsOpen => !sender.IsTaken;
 
-    /// <summary>It is the same commit.</summary>
+    /// <summary>Checks whether the other request is in the sender's transaction.</summary>
     public bool IsWith(CommitRequest other) => sender.IsWith(other);
 
-    /// <summary>Puts a unit of work, all that came of the message, behind its sender; false when it is too late.</summary>
+    /// <summary>Chains the handler's unit of work after its sender's. Returns false if it is too late.</summary>
     public bool TryJoin(CommitRequest request) => request.TryFollow(sender, messageId);
 
     public override void Leave()

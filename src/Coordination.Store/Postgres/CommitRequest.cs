@@ -1,15 +1,15 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A unit of work that wants to commit. One that works on a row which the one before it leaves uncommitted goes into the same transaction behind it
-/// (<see cref="TryFollow"/>): several messages of one saga then cost one commit. What the one before fails to commit, those behind it fail to commit, too.
+/// A unit of work's request to commit. A unit that builds on its predecessor's uncommitted row is chained after it in the same transaction
+/// (<see cref="TryFollow"/>), so several messages of one saga cost one commit. If a request fails, all later requests in its chain fail too.
 /// </summary>
 internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
 {
-    /// <summary>Members of one chain at most: one failing member costs each of them a commit of its own.</summary>
+    /// <summary>The maximum chain length. If one member fails, each member needs a separate commit.</summary>
     private const int Longest = 32;
 
-    // Continuations run where the group's work is, one after the other: see Burst.
+    // Continuations run inline on the batch's thread, in sequence; see Burst.
     private readonly TaskCompletionSource done = new();
     private readonly Lock gate = new();
     private CommitRequest? head;
@@ -21,25 +21,25 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
 
     public CommitMember Member { get; } = member;
 
-    /// <summary>It need not outlive a crash of the database.</summary>
+    /// <summary>Whether the commit may be lost in a database crash.</summary>
     public bool IsUnhurried { get; } = unhurried;
 
     /// <summary>The message was handled before; nothing was committed.</summary>
     public bool IsDuplicate { get; set; }
 
-    /// <summary>Nothing was committed, or the outcome is not known.</summary>
+    /// <summary>The failure, if nothing was committed or the outcome is unknown.</summary>
     public Exception? Error { get; set; }
 
-    /// <summary>Completes when the outcome is there; throws <see cref="Error"/>.</summary>
+    /// <summary>Completes when the commit has ended, and throws <see cref="Error"/> if that is set.</summary>
     public Task Done => done.Task;
 
-    /// <summary>Its messages are with the relay.</summary>
+    /// <summary>Whether its messages have been passed to the relay.</summary>
     public bool IsAnnounced { get; set; }
 
-    /// <summary>It is all that came of a message of the one before, which is stored only if this is not.</summary>
+    /// <summary>Whether this request handles a message of its predecessor. That message is stored only if this request is not committed with it.</summary>
     public bool IsEarly { get; private set; }
 
-    /// <summary>The transaction is under way.</summary>
+    /// <summary>Whether the transaction has started.</summary>
     public bool IsTaken
     {
         get
@@ -52,10 +52,10 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         }
     }
 
-    /// <summary>Both are in one transaction.</summary>
+    /// <summary>Checks whether both requests are in the same transaction.</summary>
     public bool IsWith(CommitRequest other) => ReferenceEquals(head ?? this, other.head ?? other);
 
-    /// <summary>Somebody works on a message of this commit and may follow; false when it is too late for that.</summary>
+    /// <summary>Registers a local handler that may join this commit. Returns false if it is too late.</summary>
     public bool Expect()
     {
         var first = head ?? this;
@@ -71,7 +71,7 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         }
     }
 
-    /// <summary>One of those that were expected has followed, or will not.</summary>
+    /// <summary>Records that an expected handler has joined or will not join.</summary>
     public void Arrived()
     {
         var first = head ?? this;
@@ -84,7 +84,7 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         all?.TrySetResult();
     }
 
-    /// <summary>Completes when nobody is expected any more, or after a time.</summary>
+    /// <summary>Completes when no more handlers are expected, or after the timeout.</summary>
     public async ValueTask GatheredAsync(TimeSpan atMost, TimeProvider clock)
     {
         lock (gate)
@@ -106,9 +106,9 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         await gathered.Task.ConfigureAwait(false);
     }
 
-    /// <summary>Goes behind <paramref name="before"/>, in its transaction; false when that is under way, or cannot hold both.</summary>
-    /// <param name="before">It must be there for this one to be right.</param>
-    /// <param name="message">The message of the one before that this is all of.</param>
+    /// <summary>Chains this request after <paramref name="before"/>. Returns false if that transaction has started or cannot hold both.</summary>
+    /// <param name="before">The request that this one depends on.</param>
+    /// <param name="message">The predecessor's message that this request handles, if any.</param>
     public bool TryFollow(CommitRequest before, Guid? message = null)
     {
         var first = before.head ?? before;
@@ -137,7 +137,7 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         }
     }
 
-    /// <summary>From now on nobody follows. Those that did, itself first.</summary>
+    /// <summary>Closes the chain and returns its requests, starting with this one.</summary>
     public IReadOnlyList<CommitRequest> Take()
     {
         lock (gate)
@@ -147,9 +147,8 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
         }
     }
 
-    /// <summary>
-    /// Ordered messages of the groups of this one that were stored before it in its transaction and are not with the relay: theirs may be slower to get there.
-    /// </summary>
+    /// <summary>Returns the ids of ordered messages of this request's groups that its predecessors in the chain stored but have not yet passed
+    /// to the relay. They may reach the relay after this request's messages.</summary>
     public IReadOnlyList<long> NotAnnouncedBefore()
     {
         List<long>? ids = null;

@@ -1,8 +1,7 @@
 namespace Coordination.Persistence;
 
-/// <summary>
-/// The row a unit of work alone may change at the moment, in this process: what it found, what it makes of it, and what the next in the queue gets.
-/// </summary>
+/// <summary>A row to which one unit of work has exclusive access within this process. It tracks the state that the unit received, the state that
+/// it writes, and the state that the next waiter receives.</summary>
 internal sealed class HeldRow
 {
     private readonly KeyedGate gate;
@@ -19,7 +18,7 @@ internal sealed class HeldRow
         this.id = id;
     }
 
-    /// <summary>The commit that writes what was found, which may be still to come.</summary>
+    /// <summary>The commit that writes the received state. It may still be pending.</summary>
     public CommitRequest? Behind => found?.Behind;
 
     public static async ValueTask<HeldRow> EnterAsync(KeyedGate gate, object table, Guid id, CancellationToken cancellationToken)
@@ -29,11 +28,11 @@ internal sealed class HeldRow
         return row;
     }
 
-    /// <summary>A copy of what the one before left; null where the row has to be read.</summary>
+    /// <summary>Returns a copy of the state that the previous owner left, or null if the row must be read.</summary>
     public T? Found<T>(KeyedRead<T> read)
         where T : class => found is { Row: T left } ? read.Copy!(left) : null;
 
-    /// <summary>What the commit makes of the row; null when it is gone then.</summary>
+    /// <summary>Records the row's state after the commit, or null if the commit deletes it.</summary>
     public void Becomes<T>(KeyedRead<T> read, Guid key, T? row)
         where T : class
     {
@@ -44,7 +43,7 @@ internal sealed class HeldRow
         }
     }
 
-    /// <summary>The commit is on its way: the next may build on it.</summary>
+    /// <summary>Offers the new state to the next waiter while the commit is pending.</summary>
     public void Offer(CommitRequest commit)
     {
         if (next is { } row)
@@ -64,9 +63,9 @@ internal sealed class HeldRow
         gate.Exit(table, id, this, next is { } row ? new LeftRow(row, null) : null);
     }
 
-    /// <summary>Nothing was written: the row is as it was found, as long as nobody else can have written it.</summary>
+    /// <summary>Releases an unchanged row. The received state is passed on only while its commit is pending, when no other writer can have changed it.</summary>
     public void ExitUnchanged() => gate.Exit(table, id, this, Behind is { Done.IsCompleted: false } ? found : null);
 
-    /// <summary>The row may be anything.</summary>
+    /// <summary>Releases a row whose state is unknown, so that the next owner reads it.</summary>
     public void ExitFailed() => gate.Exit(table, id, this);
 }

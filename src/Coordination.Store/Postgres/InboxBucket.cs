@@ -3,11 +3,11 @@ using System.Buffers.Binary;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The inbox partition of a message: a pure function of the message's id, so that every redelivery, at any time and in any process, meets the same row.
-/// 1. A version 7 id carries its time; the ids MassTransit makes (NewId) carry theirs at the end. Both give the day the id was made.
-/// 2. The days go round a ring of <see cref="Days"/> partitions, made once: none is ever missing, and emptying one locks no other.
-/// 3. Every other id is in bucket <see cref="Other"/>.
-/// Where a row lies is a matter of cost alone. Whether it may go is decided by the time it was received, so an id with a made-up time does no harm.
+/// Computes a message's inbox partition from its id alone, so that every redelivery, at any time and in any process, finds the same row.
+/// 1. A version 7 id starts with a timestamp, and a MassTransit NewId ends with one. Both give the day on which the id was created.
+/// 2. Days map to a ring of <see cref="Days"/> partitions, which are created once. None is ever missing, and emptying one locks no other.
+/// 3. Every other id maps to the bucket <see cref="Other"/>.
+/// The partition affects only performance. Retention uses the time of receipt, so an id with a false timestamp does no harm.
 /// The database has the same function, <c>coordination.inbox_bucket</c>.
 /// </summary>
 internal static class InboxBucket
@@ -28,7 +28,7 @@ internal static class InboxBucket
     /// <summary>The bucket of a day, given in days since 1970.</summary>
     public static int OfDay(long day) => 1 + (int)(((day % Days) + Days) % Days);
 
-    /// <summary>The day an id was made, in days since 1970; null when it does not say.</summary>
+    /// <summary>Returns the day on which an id was created, in days since 1970, or null if it has no plausible timestamp.</summary>
     public static long? DayOf(Guid id)
     {
         Span<byte> bytes = stackalloc byte[16];

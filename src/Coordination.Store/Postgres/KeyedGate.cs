@@ -1,8 +1,8 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Lets one unit of work at a time of this process change a row; the others wait in order. Other processes are excluded by the row's version. Whoever has
-/// the row may leave what will become of it to the next (<see cref="Offer"/>, <see cref="Exit"/>), which then need not read it.
+/// A per-row FIFO lock for the units of work of this process; the row's version check excludes other processes. The owner may pass the row's new
+/// state to the next waiter (<see cref="Offer"/>, <see cref="Exit"/>), which then need not read it.
 /// </summary>
 internal sealed class KeyedGate
 {
@@ -10,13 +10,13 @@ internal sealed class KeyedGate
     private readonly Dictionary<(object Kind, Guid Id), Entered> rows = [];
 
     /// <summary>
-    /// Completes when the row is the caller's, with what the one before left of it, or null where it has to be read; <see cref="Exit"/> must follow.
-    /// Cancelled it is not the caller's.
+    /// Acquires the row, and returns the state that the previous owner left, or null if the row must be read. The caller must call
+    /// <see cref="Exit"/> afterwards, unless the wait was cancelled.
     /// </summary>
     /// <param name="kind">The table.</param>
     /// <param name="id">The row's key.</param>
-    /// <param name="owner">Who enters: the same object leaves.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <param name="owner">Identifies the owner. Pass the same object to release the row.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<LeftRow?> EnterAsync(object kind, Guid id, object owner, CancellationToken cancellationToken = default)
     {
         Waiting turn;
@@ -41,14 +41,14 @@ internal sealed class KeyedGate
         return cancellationToken.CanBeCanceled ? WaitAsync(turn, cancellationToken) : turn.Source.Task;
     }
 
-    /// <summary>The owner is done with the row, though not over: whoever waits for it, or comes before the owner exits, has it from here.</summary>
+    /// <summary>Passes the row on before the owner has finished, to a current waiter or to one that arrives before the owner exits.</summary>
     public void Offer(object kind, Guid id, object owner, LeftRow left) => Give(kind, id, owner, left, stays: true);
 
-    /// <summary>Does nothing when the row is somebody else's by now.</summary>
+    /// <summary>Releases the row. Does nothing if it already has another owner.</summary>
     /// <param name="kind">The table.</param>
     /// <param name="id">The row's key.</param>
-    /// <param name="owner">Who entered.</param>
-    /// <param name="left">The row as it is now, for the next in the queue; null: that one reads it.</param>
+    /// <param name="owner">The object that acquired the row.</param>
+    /// <param name="left">The row's current state for the next waiter, or null if the waiter must read it.</param>
     public void Exit(object kind, Guid id, object owner, LeftRow? left = null) => Give(kind, id, owner, left, stays: false);
 
     private void Give(object kind, Guid id, object owner, LeftRow? left, bool stays)
@@ -78,7 +78,7 @@ internal sealed class KeyedGate
                 }
             }
 
-            // Whoever has given up waiting is passed over.
+            // Skip waiters that were cancelled.
         } while (next?.Source.TrySetResult(left) == false);
     }
 
@@ -109,6 +109,6 @@ internal sealed class KeyedGate
 }
 
 /// <summary>A row as a unit of work left it.</summary>
-/// <param name="Row">Never changed: whoever takes it copies it.</param>
-/// <param name="Behind">The commit that writes it and is not known to have happened; null when it has.</param>
+/// <param name="Row">The state. It is never modified; the receiver copies it.</param>
+/// <param name="Behind">The pending commit that writes this state, or null if it is committed.</param>
 internal sealed record LeftRow(object Row, CommitRequest? Behind);

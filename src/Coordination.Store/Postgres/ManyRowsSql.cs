@@ -13,7 +13,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
     private const int CacheLimit = 2_000;
     private static readonly ConcurrentDictionary<string, ManyRowsSql?> Cache = new(StatementTexts.Comparer);
 
-    /// <summary>The text that fails unless it touches as many rows as the parameter behind its own says.</summary>
+    /// <summary>The guarded text, which fails unless the number of affected rows equals an additional, last parameter.</summary>
     public string Guarded => field ??= PostgresBinding.GuardedCount(Text, Parameters.Count);
 
     /// <summary>Null when there is no such form: each statement then runs by itself.</summary>
@@ -42,8 +42,8 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
 
         if (statement.ForMany is not null)
         {
-            // Behind a limit that it cannot foresee the planner expects one row, and takes the index of the key. Otherwise it would read all of a table that was empty when it
-            // planned, until that is analyzed.
+            // With a limit that it cannot evaluate, the planner expects one row and uses the key's index. Otherwise it would scan a table that
+            // was empty at planning time, until that table is analyzed.
             var rows = $"(SELECT * FROM {Rows(statement)} LIMIT (SELECT CAST(NULL AS bigint))) AS r";
             return new ManyRowsSql(statement.ForMany.Replace("{rows}", rows, StringComparison.Ordinal), statement.Parameters);
         }
@@ -79,7 +79,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
         return $"unnest({numbers}) AS r({names})";
     }
 
-    /// <summary>The place behind the parenthesis that closes the one at <paramref name="open"/>; null when the text holds quotes or none closes it.</summary>
+    /// <summary>Returns the index after the parenthesis that closes the one at <paramref name="open"/>, or null if none closes it.</summary>
     private static int? EndOfList(string text, int open)
     {
         var depth = 0;

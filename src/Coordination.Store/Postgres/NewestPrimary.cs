@@ -4,11 +4,11 @@ using Npgsql;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// With several hosts in the connection string, keeps this process away from a primary of the past. A server that was replaced and comes back still calls
-/// itself primary, and what is written to it is lost; but each promotion raises the timeline.
-/// 1. Each new connection tells its server's timeline; one that is below the highest seen is refused, and the next host is tried.
-/// 2. Before the first connection, and again at most every ten seconds, the other hosts are asked for theirs.
-/// While the new primary cannot be reached by this process, it cannot know of it: then only the missing synchronous standby holds the old one's commits.
+/// Prevents connections to a stale primary when the connection string names several hosts. A replaced server that restarts still reports itself
+/// as primary, and writes to it are lost. It can be detected, because each promotion increments the timeline.
+/// 1. Each new connection reads its server's timeline. If that is below the highest seen, the connection is rejected and the next host is tried.
+/// 2. Before the first connection, and then at most every ten seconds, all hosts are queried for their timelines.
+/// A process that cannot reach the new primary cannot detect it. Then only the missing synchronous standby blocks the old primary's commits.
 /// </summary>
 internal sealed class NewestPrimary
 {
@@ -26,7 +26,7 @@ internal sealed class NewestPrimary
     private NewestPrimary(NpgsqlConnectionStringBuilder settings, PostgresStoreOptions options)
     {
         this.options = options;
-        // A copy for each host: no pool, no choice between hosts, and short patience with one that is away.
+        // One connection string per host, without pooling or failover, and with short timeouts in case the host is unavailable.
         hosts =
         [
             .. settings
@@ -40,7 +40,7 @@ internal sealed class NewestPrimary
                         CommandTimeout = 2,
                         TargetSessionAttributes = null,
                     };
-                    // An IPv6 address has colons of its own: its port stands behind brackets.
+                    // An IPv6 address contains colons, so its port follows the closing bracket.
                     var colon = host.LastIndexOf(':');
                     var hasPort = colon > 0 && (host[colon - 1] == ']' || host.IndexOf(':', StringComparison.Ordinal) == colon);
                     (one.Host, one.Port) = hasPort ? (host[..colon], int.Parse(host[(colon + 1)..])) : (host, settings.Port);
@@ -58,7 +58,7 @@ internal sealed class NewestPrimary
         var timeline = await TimelineAsync(connection).ConfigureAwait(false);
         if (timeline == 0)
         {
-            // A standby: whether one is wanted is the connection string's choice.
+            // This is a standby. The connection string decides whether that is acceptable.
             return;
         }
 
@@ -98,7 +98,7 @@ internal sealed class NewestPrimary
     {
         try
         {
-            // With the same password, certificates and provider of tokens as the connections in use.
+            // Use the same password, certificates and token provider as the regular connections.
             var builder = new NpgsqlDataSourceBuilder(host);
             options.Prepare(builder);
             var server = builder.Build();
@@ -133,7 +133,7 @@ internal sealed class NewestPrimary
     }
 }
 
-/// <summary>The server was replaced by another primary: waiting for that one helps.</summary>
+/// <summary>The server was replaced by another primary. The failure is transient, because a retry can reach the new one.</summary>
 internal sealed class StalePrimaryException(string message) : NpgsqlException(message)
 {
     public override bool IsTransient => true;

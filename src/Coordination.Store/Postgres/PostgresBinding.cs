@@ -62,7 +62,7 @@ internal static class PostgresBinding
 
     private static NpgsqlParameter ToColumn(IReadOnlyList<Statement> statements, int column, string name)
     {
-        // The form for many was made from the first statement of this text there ever was; others may name their parameters in another order.
+        // The multi-row form was derived from the first statement with this text; later ones may list their parameters in another order.
         StatementParameter Parameter(Statement statement) =>
             column < statement.Parameters.Length && string.Equals(statement.Parameters[column].Name, name, StringComparison.Ordinal)
                 ? statement.Parameters[column]

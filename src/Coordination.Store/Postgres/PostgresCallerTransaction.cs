@@ -33,10 +33,10 @@ internal sealed class PostgresCallerTransaction(NpgsqlConnection connection) : I
         var isSaved = false;
         try
         {
-            // A round trip of its own: rolling back to a savepoint that was never made would abort the transaction.
+            // Use a separate round trip, because rolling back to a savepoint that was never created would abort the transaction.
             await RunAsync([new(Save)]).ConfigureAwait(false);
             isSaved = true;
-            // One batch: if a scope has timed out since, the release fails and takes the writes with it.
+            // Use one batch: if a transaction scope has timed out in the meantime, the release fails and the writes are rolled back with it.
             await RunAsync([.. commands, new(Release)], read).ConfigureAwait(false);
         }
         catch (Exception error)

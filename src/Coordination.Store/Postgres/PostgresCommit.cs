@@ -3,7 +3,7 @@ using NpgsqlTypes;
 
 namespace Coordination.Persistence;
 
-/// <summary>One unit of work's part in a commit, and what the commit told of it.</summary>
+/// <summary>One unit of work's part of a commit, and its results.</summary>
 internal sealed class CommitMember(InboxKey? inbox, PendingChanges changes)
 {
     /// <summary>The inbox row to insert; null when there is none or it is inserted already.</summary>
@@ -11,7 +11,7 @@ internal sealed class CommitMember(InboxKey? inbox, PendingChanges changes)
 
     public PendingChanges Changes { get; } = changes;
 
-    /// <summary>The outbox row by which the message was handed over inside the process: it goes with this commit.</summary>
+    /// <summary>The outbox row of a message that was delivered in process. This commit deletes it.</summary>
     public long? HandedOver { get; init; }
 
     /// <summary>Embedded mode: settles the row by message and endpoint.</summary>
@@ -20,7 +20,7 @@ internal sealed class CommitMember(InboxKey? inbox, PendingChanges changes)
     /// <summary>Ids of the stored messages, in order.</summary>
     public long[] Ids { get; set; } = [];
 
-    /// <summary>Ordered rows stored before by the same groups and not delivered yet, rising.</summary>
+    /// <summary>The ids of earlier, undelivered ordered rows of the same groups, in ascending order.</summary>
     public List<long> Older { get; } = [];
 }
 
@@ -29,7 +29,7 @@ internal sealed class CommitMember(InboxKey? inbox, PendingChanges changes)
 /// settled rows, older pending rows of the groups, new timers, new messages. An error in any of them makes the server skip the rest,
 /// the commit included.
 /// </summary>
-/// <param name="batch">Filled and sent.</param>
+/// <param name="batch">The batch to fill and send.</param>
 /// <param name="chains">Members that write the same row one after the other are one chain, in that order.</param>
 internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMember[]> chains)
 {
@@ -80,7 +80,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
     {
         if (batch.BatchCommands.Count == 0)
         {
-            // COMMIT of a transaction that foreign code has broken answers ROLLBACK and no error. Any other statement fails.
+            // If application code has aborted the transaction, COMMIT returns ROLLBACK without an error. Any other statement fails.
             AddText("SELECT 1");
         }
 
@@ -207,7 +207,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
         var groups = members.SelectMany(member => member.Changes.OrderedGroups()).Distinct().ToArray();
         if (groups.Length > 0)
         {
-            // The newest of the older ones: they themselves leave in order, so whoever waits for these has waited for all.
+            // The newest of the earlier rows suffice: they are sent in order, so waiting for them means waiting for all.
             AddText(
                 $"SELECT o.id AS {OlderColumn}, g.id FROM unnest($1) AS g(id) CROSS JOIN LATERAL (SELECT id FROM coordination.outbox WHERE group_id = g.id "
                     + $"AND ordered AND (handed_over_at IS NULL OR due_at <= clock_timestamp()) ORDER BY id DESC LIMIT {OlderLimit}) o",

@@ -4,14 +4,14 @@ using Npgsql;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Connections of the pool. A few at a time are opened, the others wait for these or for one that is given back: each new connection costs the server a process. A
-/// host that starts with a full queue would ask for a hundred at once, give them up when a busy server is late, and ask again for ever.
+/// Takes connections from the pool a few at a time, because each new connection costs the server a process. Other callers wait for their turn or for a returned
+/// connection. Otherwise a host that starts with a full queue would request a hundred at once, time out on a busy server and retry forever.
 /// </summary>
 internal sealed class PostgresConnections(NpgsqlDataSource pool)
 {
     private const int AtOnce = 4;
 
-    // Where new connections hang and others are free, nobody waits longer than this.
+    // Bounds the wait for a turn, in case new connections hang while pooled ones are free.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
     private readonly bool enlists = new NpgsqlConnectionStringBuilder(pool.ConnectionString).Enlist;
 
@@ -19,7 +19,7 @@ internal sealed class PostgresConnections(NpgsqlDataSource pool)
 
     public string ConnectionString => pool.ConnectionString;
 
-    /// <summary>So many the pool has.</summary>
+    /// <summary>The maximum pool size.</summary>
     public int Most { get; } = new NpgsqlConnectionStringBuilder(pool.ConnectionString).MaxPoolSize;
 
     /// <summary>Opens a connection that is no part of the caller's transaction scope, also where the application's data source would enlist it.</summary>

@@ -8,7 +8,7 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
     // An arbitrary key, shared by all versions of this program.
     private const long MigrationLock = 0x636F6F7264; // "coord"
 
-    // One that moves ten million rows takes a minute or two.
+    // A migration that moves ten million rows takes a minute or two.
     private static readonly TimeSpan LongestMigration = TimeSpan.FromMinutes(30);
 
     public override bool IsPostgres => true;
@@ -58,8 +58,8 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
     }
 
     /// <summary>
-    /// EF locks a module's history table, which does not exist before the first migration, and CREATE SCHEMA of two processes at once fails. A session lock
-    /// covers all of it and goes with the connection.
+    /// Takes a session lock, which is released if the connection is lost. EF's own lock is not enough: it locks a module's history table, which
+    /// does not exist before the first migration, and concurrent CREATE SCHEMA statements fail.
     /// </summary>
     public override async Task<IAsyncDisposable> LockForMigrationAsync(CancellationToken cancellationToken)
     {
@@ -101,7 +101,7 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
         {
             await using (connection)
             {
-                // Released by hand: the pool keeps the session alive.
+                // Unlock explicitly, because the pool keeps the session alive.
                 await using var command = new NpgsqlCommand("SELECT pg_advisory_unlock($1)", connection);
                 command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = MigrationLock });
                 await command.ExecuteNonQueryAsync(CancellationToken.None);

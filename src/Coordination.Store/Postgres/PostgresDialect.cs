@@ -42,7 +42,7 @@ internal sealed class PostgresDialect(bool isEmbedded, string? role = null) : Sq
 
     internal override string? TeamLogin { get; } = role is not null && Team.IsLogin(role) ? role : null;
 
-    // A function: SET LOCAL at the beginning of a batch works, too, and writes a warning into the server's log each time.
+    // SET LOCAL at the start of a batch would also work, but writes a warning to the server's log each time.
     internal override Statement? Unhurried { get; } = new("SELECT set_config('synchronous_commit', 'off', true)") { IsUnhurried = true };
 
     internal override Statement? OneAtATime(long number) =>

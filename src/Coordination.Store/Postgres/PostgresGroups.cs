@@ -4,12 +4,11 @@ using NpgsqlTypes;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Group commit and group reads. Units of work that want to read or commit at the same time share a round trip and a transaction, where a lane is free at
-/// once and otherwise with whoever waits for the same lane:
-/// 1. the rows that messages of the moment need are read with one query per table, without locks;
-/// 2. the units commit in one batch, which is one transaction: inbox rows, statements of the same text as one, outbox rows;
-/// 3. when anything in it fails (a duplicate, a row that another process changed, a bad value) nothing of it is committed, and the group is halved until what
-///    fails stands alone: a bad message never spoils its neighbours.
+/// Group commit and batched reads. Units of work proceed immediately if a lane is free; those that wait for a lane share a round trip and a transaction.
+/// 1. The rows that the current messages need are read with one query per table, without locks.
+/// 2. The units commit in one batch, which is one transaction: inbox rows, merged statements of identical text, and outbox rows.
+/// 3. If anything fails (a duplicate, a version conflict, an invalid value), nothing is committed, and the group is bisected until
+///    the failing unit is isolated. A bad message therefore never fails the other messages of its group.
 /// </summary>
 internal sealed class PostgresGroups
 {
@@ -21,7 +20,7 @@ internal sealed class PostgresGroups
     {
         this.connections = connections;
         this.options = options;
-        // What follows the reads are the commits: started together, they come together.
+        // Complete the reads in one burst, so that the commits that follow them are batched too.
         Reads = new Gatherer<RowRequest>(
             options.CommitLanes,
             options.MostInCommit,
@@ -38,14 +37,14 @@ internal sealed class PostgresGroups
     public Gatherer<CommitRequest> Commits { get; }
 
     /// <summary>
-    /// Commits that need not outlive a crash of the database. The setting that says so is one of the whole transaction: beside it a commit that must last
-    /// would be confirmed and lost.
+    /// Asynchronous commits, which may be lost in a database crash. The setting applies to the whole transaction, so a durable commit must not
+    /// share it: it could be confirmed and then lost.
     /// </summary>
     public Gatherer<CommitRequest> Unhurried { get; }
 
     public KeyedGate Rows { get; } = new();
 
-    /// <summary>Starts what belongs together, for example the messages that have just arrived: see <see cref="Burst"/>.</summary>
+    /// <summary>Starts related items, such as messages that arrived together, in one <see cref="Burst"/>.</summary>
     public void Start<T>(IReadOnlyList<T> items, Action<T> start) => burst.Run(items, start);
 
     private async Task ReadAsync(IReadOnlyList<RowRequest> group)
@@ -57,7 +56,7 @@ internal sealed class PostgresGroups
         }
         catch (PostgresException) when (tables.Count > 1)
         {
-            // One of the tables cannot be read; who asked for the others must not suffer.
+            // One table cannot be read. Read each separately, so that requests for the others succeed.
             foreach (var table in tables)
             {
                 try
@@ -154,8 +153,8 @@ internal sealed class PostgresGroups
     }
 
     /// <summary>
-    /// Halves the group until those that are refused stand alone: one of them costs its neighbours a few commits more, not one each. Where many are refused, each chain
-    /// commits by itself.
+    /// Bisects the group until the rejected chains are isolated, so that one failure costs a few extra commits instead of one per chain. After
+    /// many rejections, each remaining chain commits separately.
     /// </summary>
     private async Task ApartAsync(IReadOnlyList<CommitRequest>[] chains)
     {
@@ -210,7 +209,7 @@ internal sealed class PostgresGroups
     private static bool IsRefusal(Exception error) =>
         error is PostgresException refused ? !IsEndOfSession(refused) : UnsentStatements.IsOne(error);
 
-    /// <summary>Committed or not: each message comes again and its inbox row tells.</summary>
+    /// <summary>Fails requests whose outcome is unknown. Each message is redelivered, and its inbox row shows whether it was committed.</summary>
     private static void Unanswered(IEnumerable<IReadOnlyList<CommitRequest>> chains, Exception error)
     {
         foreach (var request in chains.SelectMany(chain => chain))
@@ -226,8 +225,8 @@ internal sealed class PostgresGroups
         {
             if (isBroken || request.IsEarly)
             {
-                // It has seen what the one before wrote, and that is not there. A version alone would not tell: another process may have made the same one.
-                // What came early of a message comes again with it: the message is stored now.
+                // This request depends on writes that were not committed. A version check would miss that, because another process may have
+                // written the same version. A message that was handled early is now stored, and will be delivered normally.
                 isBroken = true;
                 request.Error = new GuardFailedException(NotThere);
                 continue;
@@ -239,10 +238,10 @@ internal sealed class PostgresGroups
         }
     }
 
-    /// <summary>What a unit of work is told that built on another one's uncommitted row: it is tried again, as after any conflict.</summary>
+    /// <summary>The error for a unit of work whose predecessor was not committed. The unit is retried, as after any conflict.</summary>
     public const string NotThere = "the row's state before, by another message, was not committed";
 
-    /// <summary>The server ended the session (57P01 and the like), perhaps between its commit and the answer.</summary>
+    /// <summary>Checks whether the server ended the session (such as 57P01), possibly between its commit and its response.</summary>
     private static bool IsEndOfSession(PostgresException error) => error.InvariantSeverity is "FATAL" or "PANIC";
 
     private async Task AloneAsync(CommitRequest request)

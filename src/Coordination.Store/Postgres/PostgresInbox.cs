@@ -6,7 +6,7 @@ namespace Coordination.Persistence;
 /// <summary>The commands that put messages into the inbox, one or many at once.</summary>
 internal static class PostgresInbox
 {
-    // DO NOTHING waits for another transaction that holds the same key: of concurrent copies exactly one goes on.
+    // DO NOTHING waits for a concurrent transaction with the same key, so exactly one of several concurrent duplicates proceeds.
     private const string InsertText =
         "INSERT INTO coordination.inbox (bucket, consumer_id, message_id, received_at) VALUES ($1, $2, $3, clock_timestamp()) ON CONFLICT DO NOTHING";
 
@@ -21,7 +21,7 @@ internal static class PostgresInbox
     private const string InsertManyGuarded =
         "WITH guarded AS (" + InsertManyText + ") SELECT 1/(CASE count(*) WHEN cardinality($1) THEN 1 ELSE 0 END) FROM guarded";
 
-    /// <summary>Guarded it fails on a duplicate; otherwise a duplicate returns no row.</summary>
+    /// <summary>Inserts one key. On a duplicate, the guarded form fails and the unguarded form returns no row.</summary>
     public static NpgsqlBatchCommand Insert(InboxKey key, bool guarded)
     {
         var command = new NpgsqlBatchCommand(guarded ? InsertGuarded : InsertReturning);
@@ -39,7 +39,7 @@ internal static class PostgresInbox
     /// </summary>
     public static NpgsqlBatchCommand InsertMany(IReadOnlyList<InboxKey> keys, bool guarded)
     {
-        // Two transactions with some keys in common wait for each other; in one order for all they cannot do so in a circle.
+        // Sort the keys, so that transactions with overlapping keys lock them in the same order and cannot deadlock.
         var sorted = keys.ToArray();
         Array.Sort(
             sorted,

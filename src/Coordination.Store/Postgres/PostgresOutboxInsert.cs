@@ -24,11 +24,11 @@ internal static class PostgresOutboxInsert
         + "destination = excluded.destination, endpoint = excluded.endpoint, content_type = excluded.content_type, body = excluded.body, "
         + "meta = excluded.meta, mandatory = excluded.mandatory, expires_at = excluded.expires_at, attempts = 0, last_error = NULL";
 
-    /// <summary>Messages that leave at once: due for the sweep after the grace time only. Returns the ids.</summary>
+    /// <summary>Inserts messages without a delay and returns their ids. They become due for the sweep only after the grace period.</summary>
     public static NpgsqlBatchCommand Messages(IReadOnlyList<OutgoingMessage> messages, TimeSpan grace) =>
         Bind(new NpgsqlBatchCommand(Insert + " RETURNING id AS " + IdColumn), messages, grace);
 
-    /// <summary>Timers; one with a token that exists replaces it.</summary>
+    /// <summary>Inserts timers. A timer replaces an existing one with the same token.</summary>
     public static NpgsqlBatchCommand Timers(IReadOnlyList<OutgoingMessage> timers) =>
         Bind(new NpgsqlBatchCommand(Upsert), timers, TimeSpan.Zero);
 

@@ -15,7 +15,7 @@ internal sealed class PostgresStore(
 {
     private const int MaxAttempts = 3;
 
-    // Asked for late: the endpoints themselves are built on the store.
+    // Resolved lazily, because the endpoints depend on the store.
     private readonly Lazy<IEarlyHandOver?> early = new(early);
     private SameDatabase? sameDatabase;
 
@@ -27,8 +27,8 @@ internal sealed class PostgresStore(
         new PostgresDialect(options.Embedded, new NpgsqlConnectionStringBuilder(options.ConnectionString).Username);
 
     /// <summary>
-    /// Units of work that hold a connection while a handler runs: half the pool at most. What they ask for beside their transaction, and the groups, use the
-    /// other half; without the bound they could take every connection and wait for one.
+    /// Limits the units of work that hold a connection while a handler runs to half the pool. Their queries outside the transaction and the
+    /// group commits use the other half. Without this limit, they could hold every connection and deadlock waiting for another.
     /// </summary>
     public SemaphoreSlim OwnTransactions { get; } = new(Math.Max(1, connections.Most / 2));
 
@@ -146,7 +146,7 @@ internal sealed class PostgresStore(
         );
 
         options.Prepare(builder, forApplication);
-        // Its timers outlive the caller who happens to need it first.
+        // Detached, because the data source's timers outlive its first caller.
         return Detached.Invoke(builder.Build);
 
         async Task PrepareAsync(NpgsqlConnection connection)

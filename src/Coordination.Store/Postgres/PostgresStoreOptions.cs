@@ -25,7 +25,7 @@ public sealed class PostgresStoreOptions
     /// <summary>Further settings of the data source, for example a password provider, certificates or tracing.</summary>
     public Action<NpgsqlDataSourceBuilder>? ConfigureDataSource { get; set; }
 
-    // What cannot be read is said when the options are checked.
+    // An invalid value is reported when the options are validated.
     private static string? Plain(string? given)
     {
         try
@@ -38,8 +38,8 @@ public sealed class PostgresStoreOptions
         }
     }
 
-    /// <summary>What all data sources made from these settings have in common.</summary>
-    /// <param name="builder">Is about to build one.</param>
+    /// <summary>Applies the settings that all data sources share.</summary>
+    /// <param name="builder">The builder of the data source.</param>
     /// <param name="forApplication">Only the application uses it, so it enlists in transaction scopes if the connection string says so.</param>
     internal void Prepare(NpgsqlDataSourceBuilder builder, bool forApplication = false)
     {
@@ -53,21 +53,21 @@ public sealed class PostgresStoreOptions
         ConfigureDataSource?.Invoke(builder);
         if (!forApplication)
         {
-            // A connection serves many callers: the rollback of one caller's scope would undo commits that the others were told of.
+            // A connection serves many callers, so the rollback of one caller's scope would revert commits already confirmed to the others.
             builder.ConnectionStringBuilder.Enlist = false;
         }
     }
 
     /// <summary>
-    /// The relay has this long to deliver a committed message from memory before the sweep takes it for lost. Longer than the worst publish. Zero makes
-    /// messages due at once, which is for tests.
+    /// How long the relay has to deliver a committed message from memory before the sweep treats it as lost. It must exceed the slowest publish.
+    /// Zero makes messages due immediately, which is meant for tests.
     /// </summary>
     public TimeSpan Grace { get; set; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Transactions of many units of work under way at the same time. 1 to 16; more than processors bring nothing.</summary>
+    /// <summary>The maximum number of concurrent group commits, 1 to 16. More than the number of processors brings no benefit.</summary>
     public int CommitLanes { get; set; } = 2;
 
-    /// <summary>Units of work in one transaction at most. 1 to 1,000; 1: each commits by itself.</summary>
+    /// <summary>The maximum number of units of work in a group commit, 1 to 1,000. With 1, each commits separately.</summary>
     public int MostInCommit { get; set; } = 256;
 
     /// <summary>The transport is in memory: a message's row stays until its receiver has committed.</summary>

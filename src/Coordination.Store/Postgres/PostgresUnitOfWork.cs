@@ -4,9 +4,9 @@ using Npgsql;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Round trips are its currency. BEGIN waits in Npgsql's write buffer for the first command; the inbox row and the first query share a
-/// round trip; everything collected goes with COMMIT in one batch (<see cref="PostgresCommit"/>). A unit of work that only loads rows by key, or reads nothing, needs no
-/// transaction of its own and commits together with others (<see cref="PostgresGroups"/>).
+/// A unit of work that minimizes round trips. BEGIN is buffered until the first command, the inbox insert shares a round trip with the first
+/// query, and all buffered writes are sent with COMMIT in one batch (<see cref="PostgresCommit"/>). A unit that only loads rows by key, or reads
+/// nothing, needs no separate transaction and joins a group commit (<see cref="PostgresGroups"/>).
 /// </summary>
 internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, bool alone) : IUnitOfWork
 {
@@ -15,7 +15,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     private NpgsqlTransaction? transaction;
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(15);
 
-    /// <summary>For what comes of its messages a commit waits this long at most: whoever is on it may itself wait for a row that this commit holds.</summary>
+    /// <summary>The longest time that a commit waits for local handlers to join. A handler may itself be waiting for a row that this commit holds.</summary>
     private static readonly TimeSpan LongestGathering = TimeSpan.FromMilliseconds(200);
     private UnitOfWorkPhase phase;
     private bool permitted;
@@ -23,10 +23,10 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     /// <summary>Null until the inbox row was tried; then whether the message is new.</summary>
     private bool? isNew = inbox is null ? true : null;
 
-    /// <summary>The row this unit alone may change at the moment, in this process.</summary>
+    /// <summary>The row to which this unit has exclusive access within the process.</summary>
     private HeldRow? held;
 
-    /// <summary>Its commit was tried.</summary>
+    /// <summary>Whether the commit was attempted.</summary>
     private bool isTried;
 
     public SqlDialect Dialect => store.Dialect;
@@ -138,7 +138,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             return;
         }
 
-        // A message that is handled before it is sent has no copies.
+        // A message that is handled before it is sent cannot have duplicates, so it needs no inbox row.
         var member = new CommitMember(isNew is null && inbox?.Early is null ? inbox : null, changes)
         {
             HandedOver = inbox?.HandedOver,
@@ -198,7 +198,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         request.IsAnnounced = true;
     }
 
-    /// <summary>Goes with the commit that sends its message, or fails.</summary>
+    /// <summary>Joins the commit of the message's sender, or throws.</summary>
     private async ValueTask<bool> JoinAsync(CommitRequest request, CommitPlace place)
     {
         if (held?.Behind is { } before && !place.IsWith(before))
@@ -209,7 +209,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         return place.TryJoin(request) ? true : throw new GuardFailedException(PostgresGroups.NotThere);
     }
 
-    /// <summary>What came of a message that is not sent yet cannot have a transaction of its own.</summary>
+    /// <summary>Throws for a message whose sender has not committed, because its handler cannot use a separate transaction.</summary>
     private void ThrowIfEarly()
     {
         if (inbox?.Early is not null)
@@ -218,7 +218,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         }
     }
 
-    /// <summary>The row that was found is in the database, or this fails.</summary>
+    /// <summary>Waits until the row state received from the predecessor is committed, and throws if that commit fails.</summary>
     private async ValueTask AfterTheOneBeforeAsync()
     {
         if (held?.Behind is not { } before)
@@ -272,7 +272,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         }
         catch
         {
-            // Also when the outcome is unknown: nothing goes to the relay, the rows are found by the sweep if they exist.
+            // Even if the outcome is unknown, nothing goes to the relay: the sweep finds the rows if they were committed.
             await RollBackAsync().ConfigureAwait(false);
             throw;
         }

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Coordination.Persistence;
 
-/// <summary>Somebody wants a row.</summary>
+/// <summary>A request to read one row by key.</summary>
 internal abstract class RowRequest(object table, string many, Guid id)
 {
     /// <summary>Requests of the same table share a query.</summary>
@@ -12,7 +12,7 @@ internal abstract class RowRequest(object table, string many, Guid id)
 
     public Guid Id { get; } = id;
 
-    /// <summary>Why there is no answer.</summary>
+    /// <summary>The reason why the read failed.</summary>
     public Exception? Error { get; set; }
 
     public abstract void Take(NpgsqlDataReader reader);
@@ -37,7 +37,7 @@ internal sealed class RowRequest<T>(KeyedRead<T> read, Guid id) : RowRequest(rea
         }
         catch (Exception unreadable) when (unreadable is not (NpgsqlException or IOException or OutOfMemoryException))
         {
-            // This row, and no other.
+            // Fail only the request for this row.
             Error = unreadable;
         }
     }

@@ -6,7 +6,7 @@ namespace Coordination.Persistence;
 /// <summary>Checks that a connection of the application leads to the store's database. Their addresses may differ: one may go through a pooler.</summary>
 internal sealed class SameDatabase(IUnitOfWorkFactory store, string connectionString)
 {
-    // The start time tells a server from its standbys and copies, and every role may read it.
+    // The start time distinguishes a server from its standbys and copies, and every role may read it.
     private static readonly Statement Identify = new(
         "SELECT pg_catalog.current_database() || '@' || CAST(extract(epoch FROM pg_catalog.pg_postmaster_start_time()) AS text)"
     );
@@ -14,10 +14,10 @@ internal sealed class SameDatabase(IUnitOfWorkFactory store, string connectionSt
     private readonly string address = AddressOf(connectionString);
     private volatile string? identity;
 
-    /// <exception cref="InvalidOperationException">It leads to another one.</exception>
+    /// <exception cref="InvalidOperationException">The connection leads to another database.</exception>
     public async Task CheckAsync(NpgsqlConnection connection, ICallerTransaction transaction, CancellationToken cancellationToken)
     {
-        // The usual case takes no second connection, for which callers that hold all of a pool would wait in vain.
+        // Avoid a second connection in the usual case: callers that hold the whole pool would wait for it in vain.
         var other = AddressOf(connection.ConnectionString);
         if (other == address)
         {

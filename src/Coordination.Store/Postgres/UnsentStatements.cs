@@ -3,15 +3,15 @@ using Npgsql;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A statement with a value that does not fit its kind, with text that is no Unicode or without a parameter fails while it is written, before the server hears of it.
-/// Npgsql may have begun to prepare it and would take it for prepared afterwards: whoever has the connection next would fail.
+/// Handles statements that fail on the client before they are sent: a value of the wrong kind, invalid Unicode or a missing parameter. Npgsql
+/// may already have marked such a statement as prepared, which would make the connection's next user fail.
 /// </summary>
 internal static class UnsentStatements
 {
     public static bool IsOne(Exception error) =>
         error is InvalidCastException or ArgumentException or NotSupportedException or FormatException or OverflowException;
 
-    /// <summary>Awaits what is being sent; if it was not, the connection forgets what it has prepared.</summary>
+    /// <summary>Awaits a command. If it failed before it was sent, clears the connection's prepared statements.</summary>
     public static async Task<T> OrForgottenBy<T>(this Task<T> sending, NpgsqlConnection connection)
     {
         try
@@ -33,7 +33,7 @@ internal static class UnsentStatements
         }
         catch (Exception error) when (error is NpgsqlException or InvalidOperationException)
         {
-            // One that does not answer is closed by its pool.
+            // The pool closes a connection that does not respond.
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Coordination.Persistence;
 
 internal static class PostgresRegistration
 {
-    /// <summary>The store on PostgreSQL, as whoever only reads and writes needs it.</summary>
+    /// <summary>Registers the PostgreSQL store for a program that only reads and writes it.</summary>
     public static IServiceCollection AddPostgres(this IServiceCollection services, Action<PostgresStoreOptions> configure)
     {
         services.AddStore();

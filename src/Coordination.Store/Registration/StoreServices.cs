@@ -35,7 +35,7 @@ internal static class StoreServices
         return services.AddSchemaModule<PostgresMessagingDbContext, SqliteMessagingDbContext>(SchemaModule.Messaging);
     }
 
-    /// <summary>Deletes what is past its time, by the options of this process: for hosts and workers, not for who only submits.</summary>
+    /// <summary>Registers the retention sweep with this process's options. It is for hosts and workers, not for clients that only submit.</summary>
     public static IServiceCollection AddRetention(this IServiceCollection services)
     {
         services.AddSingleton<RetentionSweep>();

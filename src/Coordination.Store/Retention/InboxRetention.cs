@@ -3,8 +3,8 @@ using Npgsql;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Removes handled messages on PostgreSQL. Days past their time are emptied whole, which costs the same for ten rows and ten million and locks out nobody but
-/// messages of that very day; rows received late are kept. Ids without a time are deleted in batches.
+/// Applies inbox retention on PostgreSQL. An expired daily partition is emptied as a whole, which takes constant time and blocks only messages
+/// of that day. Rows received late are retained. Rows whose ids have no timestamp are deleted in batches.
 /// </summary>
 internal sealed class InboxRetention(
     IUnitOfWorkFactory units,
@@ -12,7 +12,7 @@ internal sealed class InboxRetention(
     Func<Statement, CancellationToken, Task<long>> repeat
 )
 {
-    /// <summary>Removes all that is past its time; returns the number of rows, of whole days an estimate.</summary>
+    /// <summary>Deletes all expired rows and returns their number, which is an estimate for emptied partitions.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken)
     {
         var removed = await repeat(Delete(InboxBucket.Other), cancellationToken);
@@ -40,7 +40,7 @@ internal sealed class InboxRetention(
             )
         )[0];
 
-    /// <summary>Those that have rows, with about how many.</summary>
+    /// <summary>Returns the non-empty buckets with their estimated row counts.</summary>
     private Task<IReadOnlyList<(int Bucket, long Rows)>> InUseAsync(IEnumerable<int> buckets, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
@@ -55,7 +55,7 @@ internal sealed class InboxRetention(
             cancellationToken
         );
 
-    /// <summary>Rows past their time, counted up to one more than a statement may delete.</summary>
+    /// <summary>Counts expired rows, up to the batch size plus one.</summary>
     private async Task<long> OldAsync(int bucket, CancellationToken cancellationToken) =>
         (
             await units.QueryAsync(
@@ -65,7 +65,7 @@ internal sealed class InboxRetention(
             )
         )[0];
 
-    /// <summary>False when too many rows were received later, or someone holds the day: the next turn tries again.</summary>
+    /// <summary>Empties a bucket. Returns false if too many rows were received later or the partition is locked; the next sweep retries.</summary>
     private async Task<bool> EmptyAsync(int bucket, CancellationToken cancellationToken)
     {
         try
@@ -88,7 +88,7 @@ internal sealed class InboxRetention(
         }
     }
 
-    /// <summary>A ctid is a place in one partition, so the bucket has to be named twice.</summary>
+    /// <summary>Builds the batch delete. A ctid is unique only within a partition, so the statement names the bucket twice.</summary>
     private Statement Delete(int bucket) =>
         new(
             $"DELETE FROM {Table} WHERE bucket = {bucket} AND ctid = ANY(ARRAY(SELECT ctid FROM {Table} WHERE {Old(bucket)} LIMIT @limit FOR UPDATE SKIP LOCKED))",
@@ -96,7 +96,7 @@ internal sealed class InboxRetention(
             Limit
         );
 
-    // The bucket stands in the text: the plan, and its locks, are of one partition then.
+    // The bucket is a literal, so that the query plan and its locks cover only one partition.
     private string Old(int bucket) => $"bucket = {bucket} AND received_at < (SELECT {units.Dialect.NowPlus("@keep")})";
 
     private string Table => units.Dialect.Table("inbox");

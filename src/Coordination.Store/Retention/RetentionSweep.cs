@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Removes inbox rows, redelivery counts and settled dead letters past their time, a bounded number per statement with a rest between them. Any number of processes may do it: a row
-/// that another is removing is passed over.
+/// Deletes expired inbox rows, redelivery counts and settled dead letters in bounded batches, with a pause between batches. Any number of
+/// processes may run it, because it skips locked rows.
 /// </summary>
 internal sealed partial class RetentionSweep(
     IUnitOfWorkFactory units,
@@ -13,7 +13,7 @@ internal sealed partial class RetentionSweep(
     ILogger<RetentionSweep> logger
 ) : DetachedService
 {
-    /// <summary>Removes all that is past its time; returns the number of rows.</summary>
+    /// <summary>Deletes all expired rows and returns their number.</summary>
     public async Task<long> SweepAsync(CancellationToken cancellationToken) =>
         (
             units is PostgresStore
@@ -21,7 +21,7 @@ internal sealed partial class RetentionSweep(
                 : await RemoveAsync("inbox", "received_at", options.Inbox, cancellationToken)
         )
         + await RemoveAsync("redelivery", "at", options.Redeliveries, cancellationToken)
-        // Open letters have no such time.
+        // Open dead letters have no settled_at, so they never expire.
         + await RemoveAsync("dead_letter", "settled_at", options.DeadLetters, cancellationToken);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -39,13 +39,13 @@ internal sealed partial class RetentionSweep(
             }
             catch (System.Data.Common.DbException error) when (error.SqlState == "42501")
             {
-                // A team's role may not: what is past its time goes when a host looks.
+                // A team's role may not delete these rows. A host's sweep deletes them.
                 LogNoRight();
                 return;
             }
             catch (Exception error) when (error is not OperationCanceledException)
             {
-                // The database is away or busy: the rows are there at the next turn too.
+                // The database is unavailable or busy. The next sweep retries.
                 LogFailed(error);
             }
         }

@@ -20,8 +20,7 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
             var received = inbox.HasIndex(x => x.ReceivedAt);
             if (IsPostgres)
             {
-                // Partitioned by the bucket, which a migration says in SQL. Rows of a day arrive in time order: a block range index costs next to
-                // nothing per insert.
+                // A migration partitions the table by bucket in raw SQL. A day's rows arrive in time order, so a BRIN index costs almost nothing per insert.
                 inbox.HasKey(x => new
                 {
                     x.Bucket,
@@ -47,7 +46,7 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
             var writer = outbox.Property<string?>("WrittenBy");
             if (IsPostgres)
             {
-                // Who wrote a row is the database's word, not the writer's: a team's role may not set it.
+                // The database attests who wrote a row: a team's role may not set this column.
                 writer.HasDefaultValueSql("SESSION_USER");
             }
             else
@@ -69,13 +68,13 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
                 .IsUnique()
                 .HasFilter("state = 'open'");
             dead.Property(x => x.State).HasDefaultValue(LetterState.Open);
-            // Open ones are few among those kept for audit: the list and the figures find them by this.
+            // Open dead letters are few among those retained for audit. Lists and statistics find them with this index.
             dead.HasIndex(x => x.Id).HasDatabaseName("ix_dead_letter_open").HasFilter("state = 'open'");
             dead.HasIndex(x => x.MessageId);
             dead.HasIndex(x => x.SettledAt).HasFilter("settled_at IS NOT NULL");
             dead.HasIndex(x => x.GroupId).HasFilter("group_id IS NOT NULL");
-            // Computed when a message is parked, which is rare. SQLite adds no stored column to a table that has rows, and has no hash; on PostgreSQL what is indexed
-            // must be short, whatever a stranger called its contract.
+            // Computed when a message is parked, which is rare. SQLite cannot add a stored column to a table with rows, and has no hash
+            // function. PostgreSQL needs a short index key, however long a sender's contract name is.
             if (IsPostgres)
             {
                 dead.Property<string?>("WrittenBy").HasDefaultValueSql("SESSION_USER");
@@ -99,7 +98,7 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
                         stored: false
                     );
             }
-            // What a list of groups shows, so that 100,000 open letters are counted without their bodies.
+            // A covering index for the grouped list, so that 100,000 open dead letters are counted without reading their bodies.
             dead.HasIndex(
                     x => new
                     {
@@ -132,7 +131,7 @@ public abstract class MessagingDbContext(DbContextOptions options) : ModuleDbCon
                 x.Hash,
                 x.Piece,
             });
-            // Of first pieces only, for retention.
+            // Retention needs only the first chunk of each value.
             body.HasIndex(x => x.StoredAt).HasFilter("piece = 0");
             body.Property(x => x.Hash).HasMaxLength(64);
             var writer = body.Property<string?>("WrittenBy");

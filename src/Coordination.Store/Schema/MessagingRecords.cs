@@ -13,14 +13,14 @@ public sealed class InboxRecord
     public DateTimeOffset ReceivedAt { get; set; }
 }
 
-/// <summary>A message on its way, or a timer: only the due time differs.</summary>
+/// <summary>A pending message or a timer. They differ only in their due time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OutboxRecord
 {
     public long Id { get; set; }
     public Guid MessageId { get; set; }
 
-    /// <summary>The sweep delivers it from now on. Grace, lease and back-off all move this time and nothing else.</summary>
+    /// <summary>The time from which the sweep delivers the row. Grace period, lease and backoff all work by moving this time.</summary>
     public DateTimeOffset DueAt { get; set; }
     public DateTimeOffset CreatedAt { get; set; }
 
@@ -46,20 +46,20 @@ public sealed class OutboxRecord
     public int Attempts { get; set; }
     public string? LastError { get; set; }
 
-    /// <summary>Deliveries that were refused as JSON, a bounded number; null while there is none.</summary>
+    /// <summary>A bounded list of rejected deliveries as JSON, or null if there are none.</summary>
     public string? Failures { get; set; }
 }
 
-/// <summary>A team, with what its programs may speak for.</summary>
+/// <summary>A team and the rights of its programs.</summary>
 internal sealed class TeamRecord
 {
     public required string Name { get; set; }
     public required string Tenant { get; set; }
 
-    /// <summary>Agent types, with commas between.</summary>
+    /// <summary>The team's agent types, separated by commas.</summary>
     public required string Agents { get; set; }
 
-    /// <summary>The same of those that vote.</summary>
+    /// <summary>The team's voter types, separated by commas.</summary>
     public required string Voters { get; set; }
     public bool ForPeople { get; set; }
     public DateTimeOffset ChangedAt { get; set; }
@@ -86,19 +86,19 @@ public sealed class DeadLetterRecord
     public bool Mandatory { get; set; }
     public DateTimeOffset? ExpiresAt { get; set; }
 
-    /// <summary>One of <see cref="LetterState"/>; open until a person decides.</summary>
+    /// <summary>One of <see cref="LetterState"/>. It is open until an operator resolves the dead letter.</summary>
     public string State { get; set; } = LetterState.Open;
 
     /// <summary>Failed attempts as JSON, a bounded number; null when none is known.</summary>
     public string? Failures { get; set; }
 
-    /// <summary>Type of the exception of the last failed attempt, from <see cref="Failures"/>: computed by the database, so that letters can be grouped by it.</summary>
+    /// <summary>The exception type of the last attempt in <see cref="Failures"/>. The database computes it, for grouping dead letters.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>The same for letters that failed alike: direction, endpoint, reason, message type and error in one; computed by the database.</summary>
+    /// <summary>The grouping key of similar failures, which the database computes from direction, endpoint, reason, message type and error.</summary>
     public string? Alike { get; private set; }
 
-    /// <summary>The letter this is a version of, or a retry of which failed again.</summary>
+    /// <summary>The id of the dead letter that this one is an edited version of, or whose retry failed again.</summary>
     public long? Replaces { get; set; }
     public long? ReplacedBy { get; set; }
     public DateTimeOffset? SettledAt { get; set; }
@@ -106,7 +106,7 @@ public sealed class DeadLetterRecord
     public string? SettledBecause { get; set; }
 }
 
-/// <summary>How often a message came back without having been settled.</summary>
+/// <summary>Counts the redeliveries of a message that was not settled.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RedeliveryRecord
 {
@@ -115,11 +115,11 @@ public sealed class RedeliveryRecord
     public int Count { get; set; }
     public DateTimeOffset At { get; set; }
 
-    /// <summary>Deliveries that did not come to an end as JSON, a bounded number.</summary>
+    /// <summary>A bounded list of unfinished deliveries as JSON.</summary>
     public string? Failures { get; set; }
 }
 
-/// <summary>A piece of a large value that messages of a run name by its hash.</summary>
+/// <summary>A chunk of a large value that a run's messages reference by its hash.</summary>
 internal sealed class StoredBodyRecord
 {
     public Guid RunId { get; set; }
@@ -127,11 +127,11 @@ internal sealed class StoredBodyRecord
     /// <summary>SHA-256 of the whole value in hexadecimal digits.</summary>
     public required string Hash { get; set; }
 
-    /// <summary>Its place in the value, from 0.</summary>
+    /// <summary>The chunk's index, from 0.</summary>
     public int Piece { get; set; }
     public required byte[] Bytes { get; set; }
 
-    /// <summary>A step was given it or gave it; else it is the journal's.</summary>
+    /// <summary>True for a step's input or output, false for a journal value.</summary>
     public bool IsPayload { get; set; }
     public DateTimeOffset StoredAt { get; set; }
 }

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Embedded mode brings its file up to date before anything else starts: there is no operator who could. A shared PostgreSQL is migrated by
-/// <c>coordination migrate</c>, with a user that may create tables.
+/// Migrates the database at startup in embedded mode, where no operator can do it. A shared PostgreSQL database is migrated by <c>coordination
+/// migrate</c>, with a user that may create tables.
 /// </summary>
 internal sealed class SchemaAtStart(SchemaMigrator migrator, IUnitOfWorkFactory units) : IHostedLifecycleService
 {

@@ -24,8 +24,8 @@ public sealed class SchemaMigrator
     }
 
     /// <summary>
-    /// Applies what is missing, messaging first, then the other modules in the order of registration. Several processes may call it at once: one works, the others wait and
-    /// find nothing to do. <paramref name="progress"/> hears of each migration before it runs.
+    /// Applies pending migrations: messaging first, then the other modules in registration order. Several processes may call it concurrently;
+    /// one migrates while the others wait. <paramref name="progress"/> is notified before each migration runs.
     /// </summary>
     /// <remarks>The migrations are no part of a transaction scope around this call.</remarks>
     public Task MigrateAsync(IProgress<SchemaStep>? progress = null, CancellationToken cancellationToken = default) =>
@@ -33,7 +33,7 @@ public sealed class SchemaMigrator
 
     private async Task ApplyAsync(IProgress<SchemaStep>? progress, CancellationToken cancellationToken)
     {
-        // Nearly every start finds nothing to do, and then needs no model: building them takes longer than the rest of it.
+        // Most starts have nothing to migrate. Return before building the EF models, which takes longer than the rest of the startup.
         if ((await FindPendingAsync(cancellationToken)).Count == 0)
         {
             return;
@@ -45,7 +45,7 @@ public sealed class SchemaMigrator
             var applied = await database.AppliedAsync(SchemaModule.HistoryTable(module.Name), cancellationToken);
             if (applied.Count == 0 && module.StatementsFor(database) is { } statements)
             {
-                // To make them, EF Core would build the model of each migration, which takes a second at every first start.
+                // Use the pregenerated SQL: EF Core would build the model of each migration, which adds a second to every first start.
                 foreach (var migration in module.MigrationsFor(database))
                 {
                     progress?.Report(new SchemaStep(module.Name, migration));
@@ -63,7 +63,7 @@ public sealed class SchemaMigrator
             }
 
             pending.ForEach(migration => progress?.Report(new SchemaStep(module.Name, migration)));
-            // A migration that moves rows takes its time.
+            // Disable the timeout, because a migration that moves rows can be slow.
             context.Database.SetCommandTimeout(TimeSpan.Zero);
             await context.Database.MigrateAsync(cancellationToken);
         }

@@ -29,7 +29,7 @@ internal sealed record SchemaModule(string Name, Func<StoreDatabase, ModuleDbCon
         ];
     }
 
-    /// <summary>What all migrations do to an empty database, as statements; null where the module brings none.</summary>
+    /// <summary>Returns the SQL that applies all migrations to an empty database, or null if the module has no such script.</summary>
     public string? StatementsFor(StoreDatabase database)
     {
         var context = ContextOf(database);

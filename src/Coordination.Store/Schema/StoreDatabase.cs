@@ -7,7 +7,7 @@ internal abstract class StoreDatabase
 {
     public abstract bool IsPostgres { get; }
 
-    /// <summary>The database in words, without secrets, for messages to people.</summary>
+    /// <summary>A description of the database for error messages, without secrets.</summary>
     public abstract string Name { get; }
 
     public abstract void Use(DbContextOptionsBuilder options, string historyTable);
@@ -18,6 +18,6 @@ internal abstract class StoreDatabase
     /// <summary>Runs statements one after the other; all of them take effect, or none.</summary>
     public abstract Task RunAsync(string statements, CancellationToken cancellationToken);
 
-    /// <summary>Waits until no other process migrates this database; dispose the result to let the next one go.</summary>
+    /// <summary>Takes the lock that excludes migrations by other processes. Dispose the result to release it.</summary>
     public abstract Task<IAsyncDisposable> LockForMigrationAsync(CancellationToken cancellationToken);
 }

@@ -1,29 +1,29 @@
 namespace Coordination.Persistence;
 
-/// <summary>The teams as this process knows them: never older than a second where somebody asks.</summary>
+/// <summary>Caches the teams in this process. A lookup never uses data that is older than one second.</summary>
 internal sealed class KnownTeams(TeamStore store, TimeProvider time) : IDisposable
 {
-    /// <summary>So long after a team is changed every host goes by it.</summary>
+    /// <summary>The cache lifetime: every host applies a change to a team within this time.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
-    /// <summary>Somebody who is not among them may have been made since.</summary>
+    /// <summary>The shorter cache lifetime for an unknown login, whose team may have just been created.</summary>
     private static readonly TimeSpan JustRead = TimeSpan.FromMilliseconds(100);
 
     private readonly SemaphoreSlim reading = new(1, 1);
     private volatile Known? known;
 
-    /// <summary>The team of this user or role; null when there is none (any more).</summary>
+    /// <summary>Returns the team of a broker user or database role, or null if there is none.</summary>
     public async ValueTask<Team?> FindAsync(string login, CancellationToken cancellationToken) =>
         (await GetAsync(cancellationToken).ConfigureAwait(false)).GetValueOrDefault(login)
         ?? (await ReadAsync(JustRead, cancellationToken).ConfigureAwait(false)).GetValueOrDefault(login);
 
-    /// <summary>All, by the name of their user and role.</summary>
+    /// <summary>Returns all teams by login.</summary>
     public async ValueTask<IReadOnlyDictionary<string, Team>> GetAsync(CancellationToken cancellationToken) =>
         known is { } teams && time.GetElapsedTime(teams.ReadAt) < Fresh
             ? teams.ByLogin
             : await ReadAsync(Fresh, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Reads them anew, unless that was done so short a time ago, or meanwhile.</summary>
+    /// <summary>Reloads the teams, unless the cache is younger than the given age or another caller has just reloaded it.</summary>
     private async Task<IReadOnlyDictionary<string, Team>> ReadAsync(TimeSpan old, CancellationToken cancellationToken)
     {
         var called = time.GetTimestamp();

@@ -1,9 +1,9 @@
 namespace Coordination.Persistence;
 
-/// <summary>A team: a user of the broker and a role of the database, both of one name, and what they may speak for.</summary>
+/// <summary>A team: a broker user and a database role of the same name, and their rights.</summary>
 internal sealed record Team
 {
-    /// <summary>Header of a message that a team has written and a host has passed on: whose it is. Only a host's word counts.</summary>
+    /// <summary>The header that names the team whose message a host forwards. It is trusted only if a host set it.</summary>
     public const string Header = "coord-sent-by";
 
     /// <summary>
@@ -17,36 +17,36 @@ internal sealed record Team
 
     private const string Prefix = "team-";
 
-    /// <summary>What people call it: 1 to 40 of <c>a-z 0-9 -</c>.</summary>
+    /// <summary>The team's name: 1 to 40 characters from <c>a-z 0-9 -</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its user of the broker and its role of the database.</summary>
+    /// <summary>The name of the team's broker user and database role.</summary>
     public string Login => LoginOf(Name);
 
     public string Tenant { get; init; } = Contracts.Envelope.DefaultTenant;
 
-    /// <summary>Agent types whose steps it does.</summary>
+    /// <summary>The agent types whose steps the team executes.</summary>
     public IReadOnlyList<string> Agents { get; init; } = [];
 
     /// <summary>Agent types that vote.</summary>
     public IReadOnlyList<string> Voters { get; init; } = [];
 
-    /// <summary>Its programs speak for people who have signed in there.</summary>
+    /// <summary>Whether the team's programs may act on behalf of people who have signed in to them.</summary>
     public bool ForPeople { get; init; }
 
-    /// <summary>Agent types that are its own, whatever they do.</summary>
+    /// <summary>All agent types that the team owns, including voters.</summary>
     public IEnumerable<string> Types => Agents.Concat(Voters).Distinct(StringComparer.Ordinal);
 
     public static string LoginOf(string name) => Prefix + name;
 
-    /// <summary>Those of these agent types whose team works for another tenant: what they are sent, that team reads.</summary>
+    /// <summary>Returns the given agent types that belong to a team of another tenant. That team can read whatever is sent to them.</summary>
     public static IEnumerable<string> OfOtherTenants(string tenant, IEnumerable<string> types, IEnumerable<Team> teams)
     {
         var others = teams.Where(team => team.Tenant != tenant).SelectMany(team => team.Types).ToHashSet(StringComparer.Ordinal);
         return types.Distinct(StringComparer.Ordinal).Where(others.Contains);
     }
 
-    /// <summary>A message that a host passes on, with whose it is.</summary>
+    /// <summary>Marks a message that a host forwards with the login of the team that wrote it.</summary>
     public static OutgoingMessage SentBy(string? login, OutgoingMessage message) => login is null ? message : With(message, Header, login);
 
     /// <summary>Sets a header, or removes it for a null value. Its other spellings are removed, because some readers ignore case.</summary>
@@ -66,6 +66,6 @@ internal sealed record Team
         };
     }
 
-    /// <summary>Whether a user or role is a team's, be it one that was removed.</summary>
+    /// <summary>Checks whether a user or role name is a team login, even that of a removed team.</summary>
     public static bool IsLogin(string login) => login.StartsWith(Prefix, StringComparison.Ordinal);
 }

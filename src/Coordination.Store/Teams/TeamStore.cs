@@ -2,13 +2,13 @@ using System.Data.Common;
 
 namespace Coordination.Persistence;
 
-/// <summary>The table <c>team</c>: the one list of who is who.</summary>
+/// <summary>Reads the <c>team</c> table, the single source of truth for teams.</summary>
 internal sealed class TeamStore(IUnitOfWorkFactory units)
 {
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("team");
 
-    /// <summary>By name. Where one process has everything to itself there are none.</summary>
+    /// <summary>Lists the teams by name. Embedded mode has none.</summary>
     public async Task<IReadOnlyList<Team>> ListAsync(CancellationToken cancellationToken)
     {
         if (sql.IsEmbedded)
@@ -33,7 +33,7 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
         }
         catch (DbException error) when (sql.IsMissingTable(error))
         {
-            // A program that is newer than its database.
+            // The database's schema is older than this program.
             return [];
         }
     }

@@ -6,10 +6,10 @@ public interface ITimers
     /// <summary>Timers in order of due time, optionally of one group.</summary>
     Task<IReadOnlyList<PendingTimer>> ListAsync(Guid? groupId, int limit, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes a timer; false when it has fired or never was. Inside a transaction use <see cref="IUnitOfWork.CancelTimer"/>.</summary>
+    /// <summary>Cancels a timer. Returns false if it has fired or does not exist. Inside a transaction, use <see cref="IUnitOfWork.CancelTimer"/>.</summary>
     Task<bool> CancelAsync(Guid token, CancellationToken cancellationToken = default);
 
-    /// <summary>Gives a timer another due time, from now by the database clock; false when it has fired or never was.</summary>
+    /// <summary>Reschedules a timer relative to the database's current time. Returns false if it has fired or does not exist.</summary>
     Task<bool> MoveAsync(Guid token, TimeSpan delay, CancellationToken cancellationToken = default);
 }
 

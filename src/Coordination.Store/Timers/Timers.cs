@@ -48,7 +48,7 @@ internal sealed class Timers(IUnitOfWorkFactory units, IOutboxRelay relay) : ITi
             return false;
         }
 
-        // It may be due before the moment the sweep sleeps until.
+        // Notify the relay, because the timer may now be due before the sweep's next poll.
         relay.TimerStored(delay);
         return true;
     }

@@ -3,7 +3,7 @@ namespace Coordination.Persistence;
 /// <summary>Exponential backoff without jitter, which each caller adds from its own source of randomness.</summary>
 internal static class Backoff
 {
-    /// <summary>The first delay doubled so many times, up to the cap. No count overflows it.</summary>
+    /// <summary>Returns the first delay doubled the given number of times, up to the cap. It does not overflow for any count.</summary>
     public static TimeSpan After(int doublings, TimeSpan first, TimeSpan cap)
     {
         var ticks = Math.ScaleB(first.Ticks, Math.Max(0, doublings));

@@ -1,8 +1,8 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Starts many short pieces of work one after the other on one thread while the gatherers hold, so that what they ask of the database is asked together.
-/// A piece that blocks its thread does no harm: after <see cref="Patience"/> the gatherers are let go and another thread takes the pieces behind it.
+/// Starts many short tasks in sequence on one thread while the gatherers are on hold, so that their database requests are batched. If a task
+/// blocks its thread for longer than <see cref="Patience"/>, the gatherers are released and another thread starts the remaining tasks.
 /// </summary>
 internal sealed class Burst
 {
@@ -21,10 +21,10 @@ internal sealed class Burst
         watch = Detached.Invoke(() => clock.CreateTimer(_ => LookAfter(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
     }
 
-    /// <summary>Returns when every piece was started, or when another thread has taken over what is behind a blocking one.</summary>
+    /// <summary>Returns when every item has been started, by this thread or by one that took over after an item blocked.</summary>
     /// <param name="items">What to start, in order.</param>
-    /// <param name="start">Starts one; must not throw.</param>
-    /// <param name="lane">The gatherer whose lane this runs on: while a piece blocks its thread another lane stands in.</param>
+    /// <param name="start">Starts one item. It must not throw.</param>
+    /// <param name="lane">The gatherer whose lane runs this call. It gets an extra lane while an item blocks the thread.</param>
     public void Run<T>(IReadOnlyList<T> items, Action<T> start, IHoldable? lane = null)
     {
         if (items.Count == 0)
@@ -65,7 +65,7 @@ internal sealed class Burst
         }
     }
 
-    /// <summary>False when it has been let go before.</summary>
+    /// <summary>Releases the gatherers. Returns false if this burst has already released them.</summary>
     private bool LetGo(Running running)
     {
         if (!running.TryLetGo())

@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Persistence;
 
-/// <summary>What happens after every successful commit: the relay hears of messages and timers, then the caller's own actions run.</summary>
+/// <summary>Notifies the relay of the messages and timers of a successful commit, then runs the caller's post-commit actions.</summary>
 internal sealed partial class CommitAnnouncer(Func<IOutboxRelay> relay, ILogger<CommitAnnouncer> logger)
 {
-    // Asked for late: the relay itself is built on the store.
+    // Resolved lazily, because the relay depends on the store.
     private readonly Lazy<IOutboxRelay> relay = new(relay);
 
     public void Announce(PendingChanges changes, IReadOnlyList<long> ids, IReadOnlyList<long> older)
@@ -34,7 +34,7 @@ internal sealed partial class CommitAnnouncer(Func<IOutboxRelay> relay, ILogger<
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                // What is committed is committed: the message must not count as failed.
+                // The commit has succeeded, so the message must not count as failed.
                 LogActionFailed(error);
             }
         }

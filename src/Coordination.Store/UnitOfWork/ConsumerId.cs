@@ -4,8 +4,8 @@ using System.Text;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// The inbox key of a consumer: endpoint, consumer and message names. Renaming one of them starts a new memory, so names are part of
-/// the contract of an endpoint.
+/// Derives a consumer's inbox key from the names of its endpoint, consumer and message. Renaming any of them resets deduplication, so the names
+/// are part of the endpoint's contract.
 /// </summary>
 internal static class ConsumerId
 {

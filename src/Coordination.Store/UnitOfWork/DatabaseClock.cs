@@ -3,8 +3,7 @@ using System.ComponentModel;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// What the database's clock shows, without asking it each time: the difference to this process' clock is measured every half minute, so a
-/// wrong clock on one machine changes no verdict.
+/// Provides the database's time without a query per call. It synchronizes with the database every 30 seconds, so a wrong clock on one machine affects no decision.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DatabaseClock(IUnitOfWorkFactory units, TimeProvider clock) : IDisposable
@@ -13,7 +12,7 @@ public sealed class DatabaseClock(IUnitOfWorkFactory units, TimeProvider clock) 
     private readonly SemaphoreSlim measuring = new(1, 1);
     private Reading? reading;
 
-    /// <summary>The database's time now, within the network's round trip.</summary>
+    /// <summary>Returns the database's current time, accurate to one network round trip.</summary>
     public async ValueTask<DateTimeOffset> NowAsync(CancellationToken cancellationToken = default)
     {
         if (Known() is { } known)
@@ -24,7 +23,7 @@ public sealed class DatabaseClock(IUnitOfWorkFactory units, TimeProvider clock) 
         await measuring.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            // Whoever waited here finds what the one before has measured.
+            // Another caller may have read the time while this one waited.
             if (Known() is { } measured)
             {
                 return measured;
@@ -42,9 +41,7 @@ public sealed class DatabaseClock(IUnitOfWorkFactory units, TimeProvider clock) 
         }
     }
 
-    /// <summary>
-    /// The same for whoever holds a connection: a second one, waited for by everybody who has one, would never come free.
-    /// </summary>
+    /// <summary>Returns the time using the caller's connection. Callers that each hold one and wait for a second could deadlock the pool.</summary>
     public async ValueTask<DateTimeOffset> NowWithinAsync(IUnitOfWork work, CancellationToken cancellationToken)
     {
         if (Known() is { } known)

@@ -1,14 +1,14 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A place in a commit that is on its way, kept for what comes of one of its messages. Whoever has it joins in time, or leaves it: then the message is stored and comes as
-/// any other does, after the commit.
+/// A reservation in the sender's pending transaction for the writes of a local handler. The handler either joins in time or releases the
+/// reservation, in which case the message is stored and delivered normally after the commit.
 /// </summary>
 internal abstract class EarlyPlace
 {
-    /// <summary>The commit has not begun.</summary>
+    /// <summary>Whether the sender's commit has not started yet.</summary>
     public abstract bool IsOpen { get; }
 
-    /// <summary>Nothing more comes: the commit need not wait. Safe to call repeatedly.</summary>
+    /// <summary>Releases the reservation, so that the commit no longer waits for it. Safe to call repeatedly.</summary>
     public abstract void Leave();
 }

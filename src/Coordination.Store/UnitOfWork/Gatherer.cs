@@ -1,15 +1,14 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Natural batching: what waits when a lane gets free is handled together; nothing ever waits for company. With little to do each item goes alone and at
-/// once; the busier the lanes, the larger the groups.
+/// Batches items without delaying them: a lane that becomes free takes the waiting items as one batch. Under light load each item is processed
+/// alone and immediately; batches grow with the load.
 /// </summary>
-/// <param name="lanes">Groups under way at the same time, at least 1.</param>
-/// <param name="most">Items in one group at most.</param>
-/// <param name="run">Handles a group. Must not throw: it notes with each item what came of it.</param>
-/// <param name="tell">
-/// Tells those who asked; what they do next may run in there, and block. It never runs in a call of <see cref="Add"/>: who adds an item must not wait for others.
-/// </param>
+/// <param name="lanes">The maximum number of concurrent batches, at least 1.</param>
+/// <param name="most">The maximum number of items in a batch.</param>
+/// <param name="run">Processes a batch and records the outcome on each item. It must not throw.</param>
+/// <param name="tell">Notifies the callers, whose continuations may run inline and block. It never runs inside <see cref="Add"/>, so a caller
+/// that adds an item does not wait for other callers.</param>
 internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Task> run, Action<IReadOnlyList<T>>? tell = null) : IHoldable
 {
     private readonly Lock gate = new();
@@ -35,7 +34,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         StartLane();
     }
 
-    /// <summary>Until <see cref="Release"/> items are only collected: their senders are known to come in one burst.</summary>
+    /// <summary>Only collects items until <see cref="Release"/> is called. Use it when items are known to arrive in a burst.</summary>
     public void Hold()
     {
         lock (gate)
@@ -63,7 +62,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         }
     }
 
-    /// <summary>One of the lanes is blocked by what came after its group: until <see cref="TakeBack"/> another one stands in for it.</summary>
+    /// <summary>Allows one extra lane until <see cref="TakeBack"/> is called, because a continuation is blocking a lane.</summary>
     public void Lend()
     {
         lock (gate)
@@ -88,14 +87,14 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         }
     }
 
-    // A lane goes on with the items of other callers.
+    // Detached, because the lane also processes the items of other callers.
     private void StartLane() => _ = Detached.Invoke(RunLaneAsync);
 
     private async Task RunLaneAsync()
     {
         while (Take() is { } group)
         {
-            // A group may be done before its first await, on the thread of whoever added to it.
+            // Force a yield: the batch may complete synchronously, on the thread that called Add.
             await run(group).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             tell?.Invoke(group);
         }
@@ -122,7 +121,7 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
     }
 }
 
-/// <summary>Collects only, while somebody holds it.</summary>
+/// <summary>A gatherer that can be put on hold, during which it only collects items.</summary>
 internal interface IHoldable
 {
     void Hold();

@@ -1,11 +1,9 @@
 namespace Coordination.Persistence;
 
-/// <summary>
-/// Puts the statements of several units of work into steps: statements of the same text become one step, and no unit's statements change places.
-/// </summary>
+/// <summary>Merges the statements of several units of work into batches of identical text, preserving the order within each unit.</summary>
 internal static class GroupPlan
 {
-    /// <summary>Steps in the order of execution; each holds statements of one text.</summary>
+    /// <summary>Returns the batches in execution order. All statements of a batch have the same text.</summary>
     public static List<List<Statement>> Of(IEnumerable<IReadOnlyList<Statement>> units)
     {
         var queues = units.Where(unit => unit.Count > 0).Select(unit => new Queue<Statement>(unit)).ToList();
@@ -17,7 +15,7 @@ internal static class GroupPlan
             var keys = first.BuildsOn is null ? null : new HashSet<Guid>(queues.Count);
             foreach (var queue in queues)
             {
-                // One of each unit: two statements of one unit may concern the same row and must then take effect one after the other.
+                // Take one statement per unit unless it only appends: two statements of a unit may touch the same row and must run in sequence.
                 while (queue.TryPeek(out var next) && AreAlike(next, first) && (keys is null || keys.Add(next.BuildsOn!.Value)))
                 {
                     step.Add(queue.Dequeue());
@@ -30,7 +28,7 @@ internal static class GroupPlan
 
             if (first.GoesFirst || keys is not null)
             {
-                // Rows that others may work on, too, are asked for in one order: groups of two processes then seldom wait for each other in a circle.
+                // Lock shared rows in key order, so that group commits of two processes rarely deadlock.
                 step.Sort(static (one, other) => KeyOf(one).CompareTo(KeyOf(other)));
             }
 
@@ -41,7 +39,7 @@ internal static class GroupPlan
         return steps;
     }
 
-    /// <summary>What is next somewhere and comes later nowhere: so units that are at different points of the same way share their steps.</summary>
+    /// <summary>Prefers a statement that is next in one unit and later in none, so that units at different points of a sequence share batches.</summary>
     private static Statement Next(List<Queue<Statement>> queues)
     {
         if (queues.Count == 1)
@@ -87,7 +85,7 @@ internal static class GroupPlan
         return default;
     }
 
-    /// <summary>One command can stand for both: the text, whether it is guarded, and the parameters in their order, which become columns.</summary>
+    /// <summary>Checks whether one command can execute both: text, guard and parameters must match, in order, because parameters become columns.</summary>
     private static bool AreAlike(Statement one, Statement other)
     {
         if (

@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>The outbox row of a message that was handed over inside the process.</summary>
+/// <summary>Deletes the outbox row of a message that was delivered in process.</summary>
 internal static class HandOver
 {
     public static Statement Delete(SqlDialect dialect, long id) =>

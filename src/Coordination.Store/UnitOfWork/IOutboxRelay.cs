@@ -7,9 +7,8 @@ namespace Coordination.Persistence;
 public interface IOutboxRelay
 {
     /// <summary>
-    /// Called after each commit with the rows just stored, in order, timers left out. <paramref name="olderPending"/> holds ids of ordered rows of
-    /// the same group that were stored before and are not delivered yet. Never blocks and never throws: what it does not take is
-    /// delivered by the sweep after the grace time.
+    /// Called after each commit with the rows just stored, in order and without timers. <paramref name="olderPending"/> holds the ids of earlier ordered rows of the same
+    /// group that are still undelivered. Never blocks and never throws: the sweep delivers any row that the relay does not accept, after the grace period.
     /// </summary>
     void Committed(IReadOnlyList<OutboxRow> rows, IReadOnlyList<long> olderPending);
 

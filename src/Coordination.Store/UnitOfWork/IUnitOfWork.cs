@@ -3,16 +3,16 @@ using System.Data.Common;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// One database transaction: the inbox row of the message that caused it, state changes, outgoing messages, timers. Writes are collected
-/// and go to the database together with the COMMIT; after it the messages leave. Not thread safe.
+/// One database transaction that holds the inbox row of the incoming message, state changes, outgoing messages and timers. Writes are buffered
+/// and sent together with the COMMIT, and messages are delivered afterwards. Not thread safe.
 /// </summary>
 public interface IUnitOfWork : IAsyncDisposable
 {
     SqlDialect Dialect { get; }
 
     /// <summary>
-    /// Opens the transaction and inserts the inbox row, if that has not happened yet. Returns false when the message was handled before
-    /// (nothing may be done then but <see cref="CommitAsync"/>, which settles the duplicate). Safe to call repeatedly.
+    /// Opens the transaction and inserts the inbox row, unless that is already done. Returns false if the message is a duplicate; the caller may
+    /// then only call <see cref="CommitAsync"/>, which settles it. Safe to call repeatedly.
     /// </summary>
     ValueTask<bool> BeginAsync(CancellationToken cancellationToken = default);
 
@@ -24,48 +24,46 @@ public interface IUnitOfWork : IAsyncDisposable
     );
 
     /// <summary>
-    /// Reads one row in order to change it; null when there is none. Either the row is held until the end of the transaction, or (when this unit commits
-    /// together with others) it is not, and the write's version check finds out at the commit: the write needs one, with <see cref="Statement.MustAffect"/>.
+    /// Reads one row for update, or returns null if it does not exist. The row is locked until the transaction ends, except in a group commit,
+    /// which relies on optimistic concurrency. The write must therefore check the row's version and set <see cref="Statement.MustAffect"/>.
     /// </summary>
     ValueTask<T?> LoadAsync<T>(KeyedRead<T> read, Guid id, CancellationToken cancellationToken = default)
         where T : class;
 
     /// <summary>
-    /// Says what the row got by <see cref="LoadAsync"/> is after the commit, as its version-checked write (<see cref="Execute"/>) makes it. The next unit of
-    /// work of this process that waits for the row may have it from here instead of the database, and commit behind this one in the same transaction.
+    /// Declares the state that the row from <see cref="LoadAsync"/> will have once its version-checked write (<see cref="Execute"/>) is committed. The next unit of work
+    /// in this process that waits for the row can use this state instead of reading the database, and can commit after this one in the same transaction.
     /// </summary>
-    /// <param name="read">How the row was got.</param>
-    /// <param name="id">Its key.</param>
-    /// <param name="row">It is copied; null: it is gone then.</param>
+    /// <param name="read">The read that loaded the row.</param>
+    /// <param name="id">The row's key.</param>
+    /// <param name="row">The new state, which is copied, or null if the row is deleted.</param>
     void HandOn<T>(KeyedRead<T> read, Guid id, T? row)
         where T : class;
 
-    /// <summary>The message was handled before. Known after <see cref="BeginAsync"/>, a query or the commit, whichever came first.</summary>
+    /// <summary>Whether the message was already handled. Known after the first <see cref="BeginAsync"/>, query or commit.</summary>
     bool IsDuplicate { get; }
 
     /// <summary>Adds a write that runs with the commit, in the order of the calls.</summary>
     void Execute(Statement statement);
 
-    /// <summary>Adds a message that leaves after the commit, or at its due time.</summary>
+    /// <summary>Adds a message that is sent after the commit, or at its due time.</summary>
     void Send(OutgoingMessage message);
 
-    /// <summary>Removes a pending timer with the commit. Does nothing when it has fired or never was.</summary>
+    /// <summary>Cancels a pending timer as part of the commit. Does nothing if the timer has fired or does not exist.</summary>
     void CancelTimer(Guid token);
 
-    /// <summary>Gives a pending timer another due time with the commit: <paramref name="delay"/> from now by the database clock.</summary>
+    /// <summary>Reschedules a pending timer as part of the commit, to <paramref name="delay"/> from now on the database's clock.</summary>
     void MoveTimer(Guid token, TimeSpan delay);
 
-    /// <summary>
-    /// The open transaction, for code that brings its own commands (a DbContext, Dapper). Opens it when needed.
-    /// </summary>
+    /// <summary>Returns the transaction, opening it if needed, for code that runs its own commands (a DbContext, Dapper).</summary>
     ValueTask<DbTransaction> GetTransactionAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Called after a successful commit; used for things that must not happen otherwise.</summary>
+    /// <summary>Registers an action that runs only after a successful commit.</summary>
     void OnCommitted(Action action);
 
     /// <summary>
-    /// Writes everything and commits. Throws <see cref="GuardFailedException"/> when a guarded statement touched nothing. When the outcome of
-    /// the COMMIT is unknown the provider's exception is thrown and no message leaves from memory: redelivery and the inbox settle it.
+    /// Writes all changes and commits. Throws <see cref="GuardFailedException"/> if a guarded statement affected no row. If the outcome of the
+    /// COMMIT is unknown, it throws the provider's exception and sends no message from memory; redelivery and the inbox resolve that case.
     /// </summary>
     Task CommitAsync(CancellationToken cancellationToken = default);
 }
@@ -73,31 +71,29 @@ public interface IUnitOfWork : IAsyncDisposable
 /// <summary>Identifies one handling of one message: the message and the consumer that handles it.</summary>
 public readonly record struct InboxKey(Guid ConsumerId, Guid MessageId)
 {
-    /// <summary>The endpoint the message arrived at, for example <c>agent-refund</c>; embedded mode settles the outbox row by it.</summary>
+    /// <summary>The receiving endpoint, for example <c>agent-refund</c>. Embedded mode uses it to find the outbox row to delete.</summary>
     public string? Endpoint { get; init; }
 
-    /// <summary>The outbox row by which the message came to an endpoint of this process; the commit deletes it.</summary>
+    /// <summary>The id of the outbox row, if the message was delivered in process. The commit deletes that row.</summary>
     public long? HandedOver { get; init; }
 
-    /// <summary>The message is handled before the commit that sends it, and what comes of it goes there.</summary>
+    /// <summary>The reservation in the sender's transaction, if the message is handled before the sender commits.</summary>
     internal EarlyPlace? Early { get; init; }
 }
 
-/// <summary>Makes units of work.</summary>
+/// <summary>Creates units of work.</summary>
 public interface IUnitOfWorkFactory
 {
     SqlDialect Dialect { get; }
 
-    /// <summary>A unit of work; with an inbox key its effects happen at most once per key.</summary>
-    /// <param name="inbox">The message that causes it.</param>
-    /// <param name="alone">
-    /// Its own transaction with row locks, for a second try after a conflict. Otherwise it may be committed together with others.
-    /// </param>
+    /// <summary>Creates a unit of work. With an inbox key, its changes are committed at most once per key.</summary>
+    /// <param name="inbox">The inbox key of the message being handled.</param>
+    /// <param name="alone">True for a separate transaction with row locks, as in a retry after a conflict. Otherwise it may join a group commit.</param>
     IUnitOfWork Create(InboxKey? inbox = null, bool alone = false);
 
     /// <summary>
-    /// Starts pieces of work that have come at the same time, each with a unit of work of its own, so that they are read for and committed together where that
-    /// is possible. <paramref name="start"/> returns at its first wait and must not throw.
+    /// Starts tasks that arrived together, each with its own unit of work, so that their reads and commits are batched where possible.
+    /// <paramref name="start"/> must return at its first await and must not throw.
     /// </summary>
     void Together<T>(IReadOnlyList<T> items, Action<T> start);
 

@@ -1,21 +1,21 @@
 namespace Coordination.Persistence;
 
 /// <summary>
-/// A row that others may have inserted first, of a table whose key is the column <c>id</c>. The commit tells whether it is ours, before what <see cref="IUnitOfWork.OnCommitted"/>
-/// was given: so a row that was there is an answer, and no failure of the whole transaction.
+/// A row that another transaction may have inserted first, in a table whose key column is <c>id</c>. The commit reports whether it inserted the
+/// row before the <see cref="IUnitOfWork.OnCommitted"/> actions run, so an existing row is a result and does not fail the transaction.
 /// </summary>
 internal sealed class InsertedRow(Guid id)
 {
-    /// <summary>The first column of what an insertion returns, so that its rows are known among the results of a commit.</summary>
+    /// <summary>The name of the first column that the insert returns, which identifies its result set within a commit.</summary>
     public const string Column = "coordination_inserted";
 
     public Guid Id => id;
 
-    /// <summary>When it was inserted, by the database's clock; null: it was there, or nothing is committed yet.</summary>
+    /// <summary>The insert time on the database's clock. Null before the commit, or if the row already existed.</summary>
     public DateTimeOffset? At { get; private set; }
 
     public void Tell(DateTimeOffset? at) => At = at;
 
-    /// <summary>What is put behind the insertion.</summary>
+    /// <summary>Returns the clause to append to the insert.</summary>
     public static string Returning(SqlDialect sql) => $" RETURNING id AS {Column}, {sql.Now}";
 }

@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>Takes nothing: every message waits for the sweep. For programs that only store.</summary>
+/// <summary>A relay that leaves every message to the sweep, for programs that only store messages.</summary>
 internal sealed class NullRelay : IOutboxRelay
 {
     public void Committed(IReadOnlyList<OutboxRow> rows, IReadOnlyList<long> olderPending) { }

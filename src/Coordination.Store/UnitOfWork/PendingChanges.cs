@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>What a unit of work has collected for its commit. A later call about a timer wins over an earlier one.</summary>
+/// <summary>The changes that a unit of work has buffered for its commit. For each timer, the last call wins.</summary>
 internal sealed class PendingChanges
 {
     private readonly List<Statement> statements = [];
@@ -15,22 +15,22 @@ internal sealed class PendingChanges
 
     public IReadOnlyList<Statement> Statements => statements;
 
-    /// <summary>Rows that others may have inserted first.</summary>
+    /// <summary>Rows that another transaction may have inserted first.</summary>
     public IReadOnlyList<InsertedRow> Insertions => insertions;
 
-    /// <summary>Messages that leave at once, in the order of the calls.</summary>
+    /// <summary>Messages without a delay, in call order.</summary>
     public IReadOnlyList<OutgoingMessage> Messages => messages;
 
     /// <summary>Messages with a delay; each has a token.</summary>
     public IReadOnlyList<OutgoingMessage> Timers => timers;
 
-    /// <summary>Tokens whose stored timers go.</summary>
+    /// <summary>The tokens of stored timers to delete.</summary>
     public IReadOnlyCollection<Guid> Cancelled => cancelled;
 
     /// <summary>Tokens whose stored timers get a new delay.</summary>
     public IReadOnlyDictionary<Guid, TimeSpan> Moved => moved;
 
-    /// <summary>Groups of the ordered messages, each once.</summary>
+    /// <summary>Returns the distinct groups of the ordered messages.</summary>
     public Guid[] OrderedGroups() =>
         [.. messages.Where(m => m is { Ordered: true, GroupId: not null }).Select(m => m.GroupId!.Value).Distinct()];
 
@@ -51,10 +51,10 @@ internal sealed class PendingChanges
         }
     }
 
-    /// <summary>A statement among them concerns its whole transaction.</summary>
+    /// <summary>Whether one of the statements affects its whole transaction.</summary>
     public bool NeedOwnTransaction { get; private set; }
 
-    /// <summary>They may be lost in a crash of the database.</summary>
+    /// <summary>Whether the changes may be lost in a database crash (asynchronous commit).</summary>
     public bool AreUnhurried { get; private set; }
 
     public void Execute(Statement statement)
@@ -101,13 +101,13 @@ internal sealed class PendingChanges
             );
         }
 
-        // Every timer can be listed and cancelled, so each has a handle.
+        // Every timer needs a token, so that it can be listed and cancelled.
         var token = message.Token ?? message.MessageId;
         timers.RemoveAll(timer => timer.Token == token);
         timers.Add(message with { Token = token });
     }
 
-    /// <summary>What comes of the message is in the same transaction: it need not be stored, unless they part (<see cref="Restore"/>).</summary>
+    /// <summary>Omits a message whose handler commits in the same transaction. <see cref="Restore"/> puts it back if the two are separated.</summary>
     public void Spare(Guid messageId)
     {
         var at = messages.FindIndex(message => message.MessageId == messageId);
@@ -115,7 +115,7 @@ internal sealed class PendingChanges
         messages.RemoveAt(at);
     }
 
-    /// <summary>Nothing is spared any more: all messages are where they were.</summary>
+    /// <summary>Puts all omitted messages back in their original positions.</summary>
     public void Restore()
     {
         for (var i = (spared?.Count ?? 0) - 1; i >= 0; i--)
@@ -147,8 +147,8 @@ internal sealed class PendingChanges
     }
 
     /// <summary>
-    /// Whether <paramref name="later"/> concerns a timer that is made or moved here. A commit of both would not have the effect of one after the other: it
-    /// cancels and moves timers before it stores any.
+    /// Checks whether <paramref name="later"/> touches a timer that these changes create or move. A joint commit would then differ from two
+    /// consecutive ones, because a commit cancels and moves timers before it stores new ones.
     /// </summary>
     public bool MeetTimersOf(PendingChanges later) =>
         (timers.Count > 0 && timers.Exists(timer => later.Concern(timer.Token!.Value)))
@@ -159,6 +159,6 @@ internal sealed class PendingChanges
 
     public void OnCommitted(Action action) => (committed ??= []).Add(action);
 
-    /// <summary>What to do after the commit.</summary>
+    /// <summary>The actions to run after the commit.</summary>
     public IReadOnlyList<Action> Committed => committed ?? [];
 }

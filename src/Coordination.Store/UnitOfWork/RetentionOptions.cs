@@ -1,17 +1,16 @@
 namespace Coordination.Persistence;
 
-/// <summary>How long settled rows stay. Open dead letters stay until a person decides.</summary>
+/// <summary>Retention periods for settled rows. Open dead letters are retained until an operator resolves them.</summary>
 public sealed class RetentionOptions
 {
-    /// <summary>
-    /// A message that comes again after this time would take effect again: longer than any redelivery, dead-letter retry or replay can come. At least one hour.
-    /// </summary>
+    /// <summary>The deduplication window, at least one hour. A message that arrives again after this time takes effect again, so the window must
+    /// outlast any redelivery, dead-letter retry or replay.</summary>
     public TimeSpan Inbox { get; set; } = TimeSpan.FromDays(30);
 
-    /// <summary>Counts of redeliveries. At least one hour.</summary>
+    /// <summary>The retention period of redelivery counts. At least one hour.</summary>
     public TimeSpan Redeliveries { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>Dead letters that were retried, edited or discarded, counted from then. Open ones are never removed. At least one hour.</summary>
+    /// <summary>The retention period of a dead letter after it is retried, edited or discarded. At least one hour. Open ones are never deleted.</summary>
     public TimeSpan DeadLetters { get; set; } = TimeSpan.FromDays(30);
 
     /// <summary>Time between two sweeps.</summary>
@@ -20,7 +19,7 @@ public sealed class RetentionOptions
     /// <summary>Rows removed in one statement, 1 to 5,000.</summary>
     public int BatchSize { get; set; } = 5_000;
 
-    /// <summary>Rest between two statements of one sweep, so that it never crowds out the work.</summary>
+    /// <summary>The pause between two statements of a sweep, so that retention does not starve other work.</summary>
     public TimeSpan Pause { get; set; } = TimeSpan.FromMilliseconds(100);
 
     internal IEnumerable<string> Problems(string owner)

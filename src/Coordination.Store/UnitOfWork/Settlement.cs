@@ -1,9 +1,9 @@
 namespace Coordination.Persistence;
 
-/// <summary>Embedded mode: the receiver's commit removes the row that was handed over to it.</summary>
+/// <summary>In embedded mode, the receiver's commit deletes the outbox row of the message that it handled.</summary>
 internal static class Settlement
 {
-    /// <summary>The statement, or null when there is nothing to settle.</summary>
+    /// <summary>Returns the delete statement, or null if there is no row to delete.</summary>
     public static Statement? Of(SqlDialect dialect, InboxKey? key) =>
         dialect.IsEmbedded && key is { Endpoint: { } endpoint } ? Of(dialect, key.Value.MessageId, endpoint) : null;
 

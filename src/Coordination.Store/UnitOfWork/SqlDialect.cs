@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace Coordination.Persistence;
 
-/// <summary>The few places where the SQL of PostgreSQL and SQLite differs.</summary>
+/// <summary>Abstracts the differences between the SQL of PostgreSQL and SQLite.</summary>
 public abstract class SqlDialect
 {
     /// <summary>Whether a statement failed because a table does not exist.</summary>
@@ -12,8 +12,8 @@ public abstract class SqlDialect
     public abstract string Table(string name);
 
     /// <summary>
-    /// The database clock as an expression; moves on inside a transaction. Compared with an indexed column write it as <c>(SELECT ...)</c>: read anew for
-    /// every row it cannot be looked up in the index.
+    /// An expression for the database's clock, which advances within a transaction. To compare it with an indexed column, wrap it in <c>(SELECT
+    /// ...)</c>; otherwise it is evaluated per row and the index cannot be used.
     /// </summary>
     public abstract string Now { get; }
 
@@ -37,7 +37,7 @@ public abstract class SqlDialect
     /// </summary>
     public abstract string Chain(string before, string number, string digest);
 
-    /// <summary>As <see cref="ForUpdate"/>, passing over rows another transaction holds.</summary>
+    /// <summary>Like <see cref="ForUpdate"/>, but skips rows that another transaction has locked.</summary>
     public abstract string ForUpdateSkipLocked { get; }
 
     /// <summary>
@@ -46,28 +46,28 @@ public abstract class SqlDialect
     /// </summary>
     public abstract string AnyOf(string column, string parameter);
 
-    /// <summary>A condition: the text <paramref name="whole"/> contains the text <paramref name="part"/>, letter by letter.</summary>
+    /// <summary>A condition: the text <paramref name="whole"/> contains <paramref name="part"/> as an exact substring.</summary>
     internal abstract string Contains(string whole, string part);
 
-    /// <summary>Deletes at most <c>@limit</c> rows of a table that meet a condition, passing over rows another transaction holds.</summary>
+    /// <summary>Deletes at most <c>@limit</c> rows that meet a condition, skipping rows that another transaction has locked.</summary>
     internal abstract string DeleteSome(string table, string condition);
 
     /// <summary>
-    /// About how many rows a table has, or one of its partial indexes, without reading them: as an expression. A database without such estimates counts the rows
-    /// that meet the index' condition.
+    /// An expression that estimates the row count of a table or partial index without scanning it. A database without estimates counts the rows
+    /// that meet the index's condition.
     /// </summary>
     internal abstract string RoughCount(string table, string? index, string? condition);
 
     /// <summary>
-    /// For transactions whose loss in a crash of the database does no harm (a claim, the removal of a delivered row): the commit does not wait for
-    /// the disk. Null where there is no such thing.
+    /// A statement that makes the commit asynchronous (it does not wait for the disk), or null if the database has none. Use it for transactions
+    /// that are safe to lose in a database crash, such as an outbox claim or the deletion of a delivered row.
     /// </summary>
     internal abstract Statement? Unhurried { get; }
 
-    /// <summary>Whether the database takes no changes, as an expression.</summary>
+    /// <summary>An expression that is true if the database is read-only.</summary>
     internal abstract string IsReadOnly { get; }
 
-    /// <summary>The role that wrote a row of the outbox, as an expression; null where it is this process' own, or not known.</summary>
+    /// <summary>An expression for the role that wrote an outbox row. It yields null for this process's own role or an unknown one.</summary>
     internal abstract string OtherWriter { get; }
 
     /// <summary>Whether the database has roles, and records which of them wrote a row.</summary>
@@ -76,7 +76,7 @@ public abstract class SqlDialect
     /// <summary>The team login with which this process connects; null for any other role.</summary>
     internal virtual string? TeamLogin => null;
 
-    /// <summary>A query after which this transaction is the only one past it with this number, until it ends. Null where there is one writer at a time.</summary>
+    /// <summary>A query that takes an advisory lock on the number until the transaction ends. Null if the database has a single writer.</summary>
     internal abstract Statement? OneAtATime(long number);
 
     /// <summary>Reads a column of kind <see cref="ColumnKind.Time"/>.</summary>

@@ -8,44 +8,40 @@ namespace Coordination.Persistence;
 public sealed record Statement(string Text, params StatementParameter[] Parameters)
 {
     /// <summary>
-    /// The statement is an UPDATE, DELETE or INSERT that must touch at least one row; when it touches none the whole transaction is rolled
-    /// back with <see cref="GuardFailedException"/> carrying this text.
+    /// Guards an UPDATE, DELETE or INSERT that must affect at least one row. If it affects none, the whole transaction is rolled back with a
+    /// <see cref="GuardFailedException"/> that carries this text.
     /// </summary>
     public string? MustAffect { get; init; }
 
     /// <summary>
-    /// The same for many rows at once, for statements that units of work committed together have in common: <c>{rows}</c> stands for a row source
-    /// <c>r</c> with a column per parameter, for example <c>UPDATE t SET a = r."a" FROM {rows} WHERE t.id = r."id"</c>. Not needed for a plain
-    /// <c>INSERT ... VALUES (...)</c>: its form for many is derived.
+    /// The multi-row form of the statement, used when several units of work in a group commit execute it. <c>{rows}</c> stands for a row source
+    /// <c>r</c> with one column per parameter, for example <c>UPDATE t SET a = r."a" FROM {rows} WHERE t.id = r."id"</c>. A plain <c>INSERT ...
+    /// VALUES (...)</c> does not need it, because its multi-row form is derived.
     /// </summary>
     public string? ForMany { get; init; }
 
     /// <summary>
-    /// The statement concerns its whole transaction (a setting, a lock on a table, deferred constraints): nothing else is committed with the unit of work
-    /// it belongs to. A text that begins with <c>SET</c> needs no saying.
+    /// Whether the statement affects its whole transaction (a setting, a table lock, deferred constraints), which excludes its unit of work from
+    /// group commits. This is implied for a text that begins with <c>SET</c>.
     /// </summary>
     public bool OwnTransaction { get; init; }
 
     /// <summary>
-    /// Writes the row that the unit of work is about: it goes before the unit's other statements, so that whoever works on the row locks it first, with a
-    /// transaction of its own or in a group, and nobody holds what belongs to the row while waiting for it.
+    /// Marks the write of the unit of work's main row, which runs before its other statements. Every writer, alone or in a group commit, thus
+    /// locks that row first and never holds dependent rows while waiting for it.
     /// </summary>
     internal bool GoesFirst { get; init; }
 
-    /// <summary>
-    /// The statement is an <c>INSERT ... VALUES (...) ON CONFLICT ... DO NOTHING</c> of this row, and learns at the commit whether it inserted it.
-    /// </summary>
+    /// <summary>The row that this <c>INSERT ... VALUES (...) ON CONFLICT ... DO NOTHING</c> writes. The commit reports whether it was inserted.</summary>
     internal InsertedRow? Inserts { get; init; }
 
-    /// <summary>Inserts a row that no other statement of the unit of work touches: several that follow each other take effect as one.</summary>
+    /// <summary>The statement inserts a row that no other statement of the unit touches, so consecutive ones can be merged.</summary>
     internal bool IsAppended { get; init; }
 
-    /// <summary>
-    /// The statement builds on what its like have written under this key, for example on the last number of a run: a statement of many rows holds one of each key.
-    /// </summary>
+    /// <summary>The key under which the statement depends on earlier ones, such as a run's last number. A multi-row statement holds each key once.</summary>
     internal Guid? BuildsOn { get; init; }
 
-    /// <summary>The commit need not outlive a crash of the database: it may share its transaction with its like and with nothing else.</summary>
+    /// <summary>The commit may be lost in a database crash. It shares a transaction only with other such commits.</summary>
     internal bool IsUnhurried { get; init; }
 
     internal bool NeedsOwnTransaction => OwnTransaction || (!IsUnhurried && Text.StartsWith("SET ", StringComparison.OrdinalIgnoreCase));
@@ -57,7 +53,7 @@ public readonly record struct StatementParameter(string Name, object? Value, Col
     public static implicit operator StatementParameter((string Name, object? Value, ColumnKind Kind) p) => new(p.Name, p.Value, p.Kind);
 }
 
-/// <summary>Column types both databases know.</summary>
+/// <summary>The column types that both databases support.</summary>
 public enum ColumnKind
 {
     Text,

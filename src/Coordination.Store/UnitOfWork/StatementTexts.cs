@@ -1,8 +1,7 @@
 namespace Coordination.Persistence;
 
-/// <summary>
-/// Tells the texts of statements apart. They are constants of the program, long, and seldom of one length: to read all of a text for its hash costs more than to compare it.
-/// </summary>
+/// <summary>Compares statement texts, hashing only the length and a few characters. The texts are long constants that rarely have the same
+/// length, so a full hash would cost more than the comparison.</summary>
 internal sealed class StatementTexts : IEqualityComparer<string>
 {
     private const int Looks = 8;

@@ -1,6 +1,6 @@
 namespace Coordination.Persistence;
 
-/// <summary>The life of a unit of work.</summary>
+/// <summary>The lifecycle states of a unit of work.</summary>
 internal enum UnitOfWorkPhase
 {
     /// <summary>No transaction yet.</summary>
