@@ -25,7 +25,7 @@ public sealed class A_queue_that_answers_nothing(OwnBroker own) : IClassFixture<
         await TellAsync(broker, Silent, "suspend");
 
         await desk.AcceptAsync(Enumerable.Range(0, waiting).Select(_ => desk.Message(Guid.CreateVersion7(), Silent)));
-        await Eventually.Until(async () => await LeftAsync(desk, "last_error LIKE 'No confirm%'") > 0, Desk.Soon, "a try to end", Ct);
+        await Eventually.Until(async () => await LeftAsync(desk, "last_error LIKE '%no confirmation%'") > 0, Desk.Soon, "a try to end", Ct);
         await desk.AcceptAsync(Enumerable.Range(0, 20).Select(_ => desk.Message(Guid.CreateVersion7())));
 
         // The channel of the silent queue hangs for 65 s with each message.

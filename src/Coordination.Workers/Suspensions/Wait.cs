@@ -46,7 +46,7 @@ internal abstract record Wait
 }
 
 /// <summary>Unwinds the agent so that its worker can suspend the step. The run never sees it.</summary>
-internal sealed class SuspendSignal(Wait wait) : Exception($"The step is suspended and {wait.Note}.")
+internal sealed class SuspendSignal(Wait wait) : Exception($"The step {wait.Note}.")
 {
     public Wait Wait { get; } = wait;
 

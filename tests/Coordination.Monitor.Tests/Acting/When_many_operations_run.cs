@@ -80,8 +80,8 @@ public sealed class When_many_operations_run
         var units = host.Services.GetRequiredService<IUnitOfWorkFactory>();
         await units.ExecuteAsync(
             new Statement(
-                $"UPDATE {units.Dialect.Table("dead_letter")} SET meta = @meta WHERE id = @id",
-                ("meta", "{no json"u8.ToArray(), ColumnKind.Bytes),
+                $"UPDATE {units.Dialect.Table("dead_letter")} SET message_id = @garbage WHERE id = @id",
+                ("garbage", "no id"u8.ToArray(), ColumnKind.Bytes),
                 ("id", broken, ColumnKind.Int64)
             )
         );

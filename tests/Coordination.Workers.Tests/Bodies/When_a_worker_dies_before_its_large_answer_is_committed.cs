@@ -15,7 +15,8 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
     {
         var connection = await (await TestServers.Postgres(Token)).NewDatabaseAsync(ct: Token);
         void UseStore(IServiceCollection services) => services.AddPostgresStore(options => options.ConnectionString = connection);
-        await using var dying = await WorkerNode.CreateAsync(UseStore, "a");
+        // The lease must outlast the storing of the pieces on a busy machine.
+        await using var dying = await WorkerNode.CreateAsync(UseStore, "a", options => options.LeaseTtl = TimeSpan.FromSeconds(6));
         await using var heir = await WorkerNode.CreateAsync(UseStore, "b");
         dying.Script.Node = heir.Script.Node = string.Concat(Enumerable.Range(0, 100_000).Select(word => $"{word:D7} "));
         var order = WorkerNode.Order("one");
