@@ -90,11 +90,11 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
     public override Task CheckRemovalAsync(Team team, bool anyway, CancellationToken cancellationToken)
     {
         // A removal that failed halfway looks like a wrong virtual host, and only the operator knows which it is.
-        if (!anyway && IsMissing && OtherVirtualHosts.Count > 0)
+        if (IsMissing && OtherVirtualHosts.Count > 0 && (!anyway || target.Broker is null))
         {
             throw TeamChecks.Refusal(
                 $"The broker user {login} has no permissions in the virtual host {VirtualHost}, only in {string.Join(", ", OtherVirtualHosts)}. "
-                    + "Name this installation's virtual host with --broker, or use --anyway to leave the user as it is.",
+                    + "Name this installation's virtual host with --broker. If it is the right one, add --anyway to leave the user as it is.",
                 ExitCode.Usage
             );
         }

@@ -11,9 +11,9 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
     private const int Attempts = 3;
 
     // A team whose role is missing, as after a restore without roles, gets its rights from `teams add`.
-    private const string Revisions = """
+    private static readonly string Revisions = $"""
         SELECT r.rolname, obj_description(p.oid, 'pg_policy') FROM pg_roles r
-        LEFT JOIN pg_policy p ON p.polrelid = 'coordination.outbox'::regclass AND p.polname = r.rolname || ' SELECT'
+        LEFT JOIN pg_policy p ON p.polrelid = 'coordination.outbox'::regclass AND p.polname = r.rolname || '{TeamGrants.MarkerOf("")}'
         WHERE r.rolname = ANY (@logins)
         """;
 

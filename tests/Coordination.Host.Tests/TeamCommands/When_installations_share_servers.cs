@@ -49,8 +49,19 @@ public sealed class When_installations_share_servers(TwoInstallations servers)
         var login = await Production.AddAsync(team);
 
         var removed = await (Production with { Broker = Staging.Broker }).TeamsAsync("remove", team);
+        var unnamed = await Typed.RunAsync(
+            "teams",
+            "remove",
+            team,
+            "--anyway",
+            "--database",
+            Production.Owner,
+            "--management",
+            $"{Production.Management}"
+        );
 
         removed.ShouldExitWith(ExitCode.Usage).Error.ShouldContain(Production.VirtualHost);
+        unnamed.ShouldExitWith(ExitCode.Usage).Error.ShouldContain("--broker");
         await login.ShouldWorkAsync();
     }
 

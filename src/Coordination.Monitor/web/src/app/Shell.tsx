@@ -76,7 +76,7 @@ export const Shell = () => {
               }
             >
               <Switch>
-                {/* The first page is of all work: whoever is kept to some tenants begins with their runs. */}
+                {/* The overview covers all tenants, so a user limited to some of them starts at Runs. */}
                 {me?.tenants && (
                   <Route path="/">
                     <Redirect to="/runs" replace />
