@@ -233,7 +233,23 @@ public static class SampleMessages
             StepId = Step,
             Attempt = 1,
         };
-        yield return (progress, progress with { Percent = 40, Note = "Looking up the order", Sequence = 3 });
+        yield return (
+            progress,
+            progress with
+            {
+                Percent = 40,
+                Note = "Looking up the order",
+                Sequence = 3,
+                QueuedMs = 40,
+                Wait = new StepWait
+                {
+                    Reason = WaitReason.Backoff,
+                    For = "the end of a backoff",
+                    RemainingMs = 30_000,
+                    WorkedMs = 1_200,
+                },
+            }
+        );
         var completed = new StepCompleted
         {
             RunId = Run,

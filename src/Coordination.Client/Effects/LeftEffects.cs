@@ -15,20 +15,15 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     /// <summary>The guard that rolls back an update of an effect's row after a concurrent update.</summary>
     public const string Changed = "the effect was changed by another process";
 
-    private const int Batch = 50;
-    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(30);
     private static readonly string[] WithoutEnd = ["open", "unknown", "accepted"];
 
     private readonly SqlDialect sql = units.Dialect;
-    private readonly string claims = units.Dialect.Table("step_claim");
+    private readonly CancelledClaims claims = new(units);
     private readonly string effects = units.Dialect.Table("effect");
     private readonly JournalReader journal = new(units);
     private readonly JournalInsert insert = new(
         units.Dialect,
-        $"""
-        (SELECT 1 AS one WHERE NOT EXISTS (SELECT 1 FROM {units.Dialect.Table("step_claim")}
-          WHERE run_id = @run AND step_id = @step AND state = 'open' AND owner IS NOT NULL AND expires_at > (SELECT {units.Dialect.Now})))
-        """,
+        $"(SELECT 1 AS one WHERE {CancelledClaims.NoWorker(units.Dialect)})",
         "TRUE",
         StillHeld
     );
@@ -39,20 +34,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     /// <summary>Marks the unfinished effects of cancelled attempts as in doubt. Returns the number of attempts that it examined.</summary>
     public async Task<int> AskAboutAsync(CancellationToken cancellationToken)
     {
-        var stopped = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT id, run_id, step_id, compensating FROM {claims} AS c
-                WHERE state = 'done' AND cancel_requested AND epoch > 0 AND claimed_at < (SELECT {sql.NowPlus("@settled")})
-                  AND NOT EXISTS (SELECT 1 FROM {effects} AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id AND e.compensating = c.compensating
-                    AND e.status IN ('open', 'unknown', 'accepted') AND e.changed_at >= (SELECT {sql.NowPlus("@settled")}))
-                ORDER BY claimed_at LIMIT {Batch}
-                """,
-                ("settled", -(long)Settled.TotalMilliseconds, ColumnKind.Int64)
-            ),
-            row => (Id: sql.ReadGuid(row, 0), RunId: sql.ReadGuid(row, 1), StepId: row.GetString(2), Compensating: row.GetBoolean(3)),
-            cancellationToken
-        );
+        var stopped = await claims.FindAsync(cancellationToken);
         foreach (var (id, runId, stepId, compensating) in stopped)
         {
             try
@@ -62,13 +44,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
             catch (Exception error) when (error is not OperationCanceledException && !Outage.Is(error))
             {
                 // Another process was faster, or a team stored invalid records. Postpone this claim so that it blocks no other.
-                await units.ExecuteAsync(
-                    new Statement(
-                        $"UPDATE {claims} SET claimed_at = {sql.Now} WHERE id = @id AND cancel_requested",
-                        ("id", id, ColumnKind.Uuid)
-                    ),
-                    cancellationToken
-                );
+                await units.ExecuteAsync(claims.Postpone(id), cancellationToken);
             }
         }
 
@@ -78,12 +54,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
     private async Task AskAboutAsync(Guid id, Guid runId, string stepId, bool compensating, CancellationToken cancellationToken)
     {
         await using var work = units.Create(alone: true);
-        work.Execute(
-            new Statement($"UPDATE {claims} SET cancel_requested = FALSE WHERE id = @id AND cancel_requested", ("id", id, ColumnKind.Uuid))
-            {
-                MustAffect = Changed,
-            }
-        );
+        work.Execute(claims.MarkExamined(id) with { MustAffect = Changed });
         var states = EffectHistory.Of(await journal.OfStepAsync(runId, stepId, compensating, cancellationToken));
         foreach (var state in states.Values.Where(state => WithoutEnd.Contains(Words.Of(state.Status))))
         {

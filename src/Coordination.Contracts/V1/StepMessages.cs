@@ -36,7 +36,7 @@ public sealed record StepDecision
 }
 
 /// <summary>A sign of life with something to show. Never terminal.</summary>
-[Contract("step.progress", 1, 1)]
+[Contract("step.progress", 1, 2)]
 public sealed record StepProgress : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -54,6 +54,12 @@ public sealed record StepProgress : IStepMessage
     /// counts in the order of arrival, while the attempt runs. Since 1.1.
     /// </summary>
     public long? Sequence { get; init; }
+
+    /// <summary>The attempt is suspended until its next report or its reply. Absent: it is running. Since 1.2.</summary>
+    public StepWait? Wait { get; init; }
+
+    /// <summary>The attempt has resumed, after it was queued for so many milliseconds since the end of its wait. Since 1.2.</summary>
+    public long? QueuedMs { get; init; }
 }
 
 /// <summary>The attempt succeeded.</summary>

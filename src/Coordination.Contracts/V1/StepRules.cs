@@ -45,6 +45,16 @@ internal static class StepRules
         {
             findings.Text("note", note, Bounds.NoteLength);
         }
+
+        if (message.Wait is { } wait)
+        {
+            findings.Text("wait.reason", wait.Reason, 32);
+            findings.Text("wait.for", wait.For, Bounds.NoteLength);
+            findings.Range("wait.remainingMs", wait.RemainingMs ?? 0, 0, StepWait.MaxMs);
+            findings.Range("wait.workedMs", wait.WorkedMs, 0, StepWait.MaxMs);
+        }
+
+        findings.Range("queuedMs", message.QueuedMs ?? 0, 0, StepWait.MaxMs);
     }
 
     public static void Check(StepCompleted message, Findings findings)

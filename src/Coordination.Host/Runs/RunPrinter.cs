@@ -96,7 +96,9 @@ internal static class RunPrinter
             table.AddTextRow(
                 step.StepId,
                 step.AgentType,
-                step.InDoubt ? $"{step.Status} (in doubt)" : step.Status,
+                step.InDoubt ? $"{step.Status} (in doubt)"
+                    : step is { Status: "dispatched" or "compensating", WaitReason: { } reason } ? $"{step.Status} ({reason})"
+                    : step.Status,
                 step.Attempt == 0 ? "" : $"{step.Attempt}",
                 step is { StartedAt: { } started, EndedAt: { } ended } ? $"{(ended - started).TotalSeconds:0.0} s" : "",
                 step.WorkedMs is { } worked ? $"{worked / 1_000.0:0.0} s" : "",
@@ -143,7 +145,7 @@ internal static class RunPrinter
                 step is { Percent: not null, EndedAt: null }
                     ? $"{step.Percent} %"
                     : null,
-                step.EndedAt is null ? step.Note : null,
+                step.EndedAt is null && step.Note != $"waits for {step.WaitingOn}" ? step.Note : null,
             }.OfType<string>()
         );
 

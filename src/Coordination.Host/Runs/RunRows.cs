@@ -50,6 +50,12 @@ internal sealed record StepRow
     public string? Detail { get; init; }
     public string? WaitingOn { get; init; }
 
+    /// <summary>Why it waits, as <c>coord_v1_waits</c> names it; null while it is running.</summary>
+    public string? WaitReason { get; init; }
+
+    /// <summary>When that wait ends by itself.</summary>
+    public DateTimeOffset? WaitEndsAt { get; init; }
+
     /// <summary>The question it waits for: what <c>runs answer</c> names.</summary>
     public string? QuestionId { get; init; }
 

@@ -6,8 +6,8 @@ namespace Coordination.Host.Runs;
 /// <summary>Reads runs through the stable views <c>coord_v1_*</c>.</summary>
 internal sealed class RunViews(NpgsqlDataSource database)
 {
-    private const string Needs =
-        "case when c.owner is null then coalesce(' with contract ' || c.needs_contract, '') || coalesce(' with definition ' || c.needs_definition, '') else '' end";
+    private const string Wait =
+        "left join lateral (select * from coordination.coord_v1_waits w where w.run_id = r.run_id offset 0) w on w.step_id = s.step_id";
 
     private const string OpenClaim =
         "left join coordination.coord_v1_claims c on c.run_id = s.run_id and c.step_id = s.step_id and c.attempt = s.attempt and c.state = 'open'";
@@ -19,8 +19,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
     private const string RunColumns = $"""
         run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs, joined_run_id,
         case when ended_at is null then (
-          select s.waiting_on || {Needs} || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
-          from coordination.coord_v1_steps s {OpenClaim}
+          select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
+          from coordination.coord_v1_steps s {OpenClaim} {Wait}
           where s.run_id = r.run_id and s.waiting_on is not null order by s.position limit 1) end,
         not_compensated, tenant
         """;
@@ -74,10 +74,10 @@ internal sealed class RunViews(NpgsqlDataSource database)
             runId,
             $"""
             select s.step_id, s.agent_type, s.status, s.attempt, s.reason, s.detail,
-              s.waiting_on || {Needs},
+              coalesce(w.waits_for, s.waiting_on),
               s.question_id, s.percent, s.note, s.in_doubt, s.started_at, s.ended_at, s.waited_ms, s.worked_ms,
-              case when c.owner is not null then c.claimed_at end, case when c.owner is not null then not {IsHeld} end
-            from coordination.coord_v1_steps s {OpenClaim}
+              case when c.owner is not null then c.claimed_at end, case when c.owner is not null then not {IsHeld} end, w.reason, w.ends_at
+            from (select $1 as run_id) r cross join coordination.coord_v1_steps s {OpenClaim} {Wait}
             where s.run_id = $1 order by s.position
             """
         );
@@ -154,6 +154,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
             WorkedMs = row.IsDBNull(14) ? null : row.GetInt64(14),
             TakenAt = Time(row, 15),
             WorkerIsGone = row.IsDBNull(16) ? null : row.GetBoolean(16),
+            WaitReason = Text(row, 17),
+            WaitEndsAt = Time(row, 18),
         };
 
     private static async Task<IReadOnlyList<T>> ReadAsync<T>(

@@ -5,6 +5,7 @@ using Coordination.Host.Settings;
 using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Workers;
 
 namespace Coordination.Host.Serving;
 

@@ -210,7 +210,7 @@ internal static class RunEndpoints
                 isPast ? file.LastAt : now,
                 isPast ? null : summary.Stuck,
                 ballots,
-                isPast || told.EndedAt is not null ? null : await page.IdleAsync(file.Run.RunId, stop)
+                file.Steps
             ),
             RunPages.Steps(
                 file,

@@ -36,6 +36,9 @@ public sealed record AgentTypeView(
     /// <summary>Who takes messages from its queue at the broker; null where that is not known.</summary>
     public int? Takers { get; init; }
 
+    /// <summary>Attempts that wait for something other than a worker.</summary>
+    public int Suspended { get; init; }
+
     /// <summary>Who answers for it; null: nobody has said so.</summary>
     public string? Owner { get; init; }
 

@@ -91,6 +91,7 @@ internal static class Agents
         )
         {
             Takers = queue?.Consumers,
+            Suspended = claims.Where(claim => claim.Owner is null).Sum(claim => claim.Claims - claim.Waiting),
         };
     }
 }

@@ -44,7 +44,7 @@ internal static class QueryFields
                 "waits",
                 "What the run waits for; among several steps, a question takes precedence, then a ballot",
                 "waits:person,ballot",
-                [WaitKinds.Worker, WaitKinds.Person, WaitKinds.Ballot, WaitKinds.Retry, WaitKinds.Undo]
+                [WaitKinds.Worker, WaitKinds.Person, WaitKinds.Ballot, WaitKinds.Retry, WaitKinds.Undo, .. Contracts.V1.WaitReason.All]
             ),
             FieldKind.Term,
             "waits"

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
 namespace Coordination.Monitor;
@@ -46,7 +47,7 @@ internal sealed class RunListReads(Reads reads)
     {
         var queries = new RunListSql(sql, reads.IsPostgres, conditions, asOf);
         var rows = await RowsAsync(queries, sort, after, size + 1, cancellationToken);
-        var page = await WithNeedsAsync([.. rows.Take(size).Select(row => row.Run)], cancellationToken);
+        var page = await WithWaitsAsync([.. rows.Take(size).Select(row => row.Run)], cancellationToken);
         return (page, rows.Count <= size ? null : new RunPlace(rows[size - 1].Key, page[^1].RunId, asOf));
     }
 
@@ -133,7 +134,7 @@ internal sealed class RunListReads(Reads reads)
 
     /// <summary>Rows that changed after a version, the oldest change first.</summary>
     public async Task<IReadOnlyList<RunSummary>> ChangedAsync(long version, int limit, CancellationToken cancellationToken) =>
-        await WithNeedsAsync(
+        await WithWaitsAsync(
             await reads.QueryAsync(
                 new Statement(
                     $"SELECT {RunColumns.All} FROM {sql.Table("monitor_run")} WHERE version > @version ORDER BY version LIMIT @limit",
@@ -146,30 +147,39 @@ internal sealed class RunListReads(Reads reads)
             cancellationToken
         );
 
-    /// <summary>Adds the version that a step waits for: only its claim knows it, and the list is kept from runs.</summary>
-    private async Task<IReadOnlyList<RunSummary>> WithNeedsAsync(IReadOnlyList<RunSummary> runs, CancellationToken cancellationToken)
+    /// <summary>Adds what only a step's claim knows: the version that it needs, and whether its suspension is over.</summary>
+    public async Task<IReadOnlyList<RunSummary>> WithWaitsAsync(IReadOnlyList<RunSummary> runs, CancellationToken cancellationToken)
     {
-        Guid[] waiting = [.. runs.Where(run => run is { EndedAt: null, WaitKind: WaitKinds.Worker }).Select(run => run.RunId)];
+        Guid[] waiting =
+        [
+            .. runs.Where(run => run.EndedAt is null && (run.WaitKind == WaitKinds.Worker || WaitReason.All.Contains(run.WaitKind)))
+                .Select(run => run.RunId),
+        ];
         if (waiting.Length == 0)
             return runs;
-        var needs = (
+        var waits = (
             await reads.QueryAsync(
                 new Statement(
-                    $"SELECT c.run_id, c.step_id, {StepNeeds.Words} FROM {sql.Table("coord_v1_claims")} c WHERE {sql.AnyOf("c.run_id", "@runs")} "
-                        + "AND c.state = 'open' AND c.owner IS NULL AND (c.needs_contract IS NOT NULL OR c.needs_definition IS NOT NULL)",
+                    $"SELECT run_id, step_id, status, reason, waits_for FROM {sql.Table("coord_v1_waits")} WHERE {sql.AnyOf("run_id", "@runs")}",
                     ("runs", waiting, ColumnKind.Uuid)
                 ),
-                row => (Step: (sql.ReadGuid(row, 0), row.GetString(1)), Words: row.GetString(2)),
+                row =>
+                    (
+                        Step: (sql.ReadGuid(row, 0), (string?)row.GetString(1)),
+                        Kind: WaitKinds.Of(row.GetString(2), row.GetString(3)),
+                        For: row.GetString(4)
+                    ),
                 cancellationToken
             )
-        ).ToLookup(row => row.Step, row => row.Words);
+        ).ToLookup(row => row.Step);
         return
         [
             .. runs.Select(run =>
-                run.CurrentStep is { } step && needs[(run.RunId, step)].FirstOrDefault() is { } words
+                waits[(run.RunId, run.CurrentStep)].FirstOrDefault() is { For: not null } wait
                     ? run with
                     {
-                        WaitsFor = $"{run.WaitsFor} with {words}",
+                        WaitKind = wait.Kind,
+                        WaitsFor = wait.For,
                     }
                     : run
             ),

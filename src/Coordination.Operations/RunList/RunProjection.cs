@@ -36,9 +36,9 @@ internal static class RunProjection
             CurrentStep: current?.Id,
             WaitKind: current is null ? null
                 : current.Status == StepWords.BallotWait && asksPeople ? WaitKinds.Person
-                : WaitKinds.Of(current.Status),
+                : WaitKinds.Of(current.Status, current.Wait?.Reason),
             WaitsFor: Bounded(current?.WaitingOn),
-            WaitEndsAt: current?.WaitEndsAt,
+            WaitEndsAt: current?.Wait?.Until ?? current?.WaitEndsAt,
             InDoubt: run.Steps.Any(step => step.InDoubt),
             Stuck: run.EndedAt is null ? stuck : null,
             Agents: [.. run.Steps.Select(step => step.AgentType).Distinct(StringComparer.Ordinal)],

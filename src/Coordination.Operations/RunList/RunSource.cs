@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
@@ -57,7 +58,8 @@ internal sealed record SourceStep(
     string? Detail,
     string? WaitingOn,
     DateTimeOffset? WaitEndsAt,
-    bool InDoubt
+    bool InDoubt,
+    Suspended? Wait = null
 );
 
 /// <summary>What is summed over a run's history and journal.</summary>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
@@ -46,13 +47,16 @@ internal static class RunCompare
     // The earliest place, in the order of the first run (of the second where the first has nothing there).
     private static FirstDifference? First(IReadOnlyList<string> ids, RunFile a, RunFile b)
     {
-        var entriesA = a.History.ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
-        var entriesB = b.History.ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
+        var entriesA = a.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
+        var entriesB = b.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
         return ids.Prepend("")
             .Select(id => First(id, [.. entriesA[id]], [.. entriesB[id]]))
             .OfType<FirstDifference>()
             .OrderBy(difference => Math.Min(difference.SeqA ?? int.MaxValue, difference.SeqB ?? int.MaxValue))
             .FirstOrDefault();
+
+        // Whether a step is suspended depends on timing.
+        static bool Counts(RunEvent entry) => entry.Event is not (HistoryEvents.StepSuspended or HistoryEvents.StepResumed);
     }
 
     private static FirstDifference? First(string id, IReadOnlyList<RunEvent> a, IReadOnlyList<RunEvent> b)

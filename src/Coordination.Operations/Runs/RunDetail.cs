@@ -110,6 +110,9 @@ public sealed record StepView(
 
     /// <summary>How long workers had them.</summary>
     public long? WorkedMs { get; init; }
+
+    /// <summary>How long its finished suspensions lasted; null if it had none.</summary>
+    public long? SuspendedMs { get; init; }
 }
 
 /// <summary>A page of the history. Next: the entry it ended with, null at the end.</summary>

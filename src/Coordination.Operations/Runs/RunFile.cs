@@ -35,7 +35,8 @@ internal sealed record StepRow(
     DateTimeOffset? EndedAt,
     long? WaitedMs = null,
     long? WorkedMs = null,
-    DateTimeOffset? TakenAt = null
+    DateTimeOffset? TakenAt = null,
+    string? WaitReason = null
 );
 
 /// <summary>A run's row.</summary>

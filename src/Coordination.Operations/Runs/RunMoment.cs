@@ -93,13 +93,14 @@ internal static class RunMoment
             step.Detail,
             step.IncidentId,
             step.WaitingOn,
-            step.WaitEndsAt,
+            step.Wait?.Until ?? step.WaitEndsAt,
             step.QuestionId,
             null,
             null,
             step.CompletedAs,
             step.Reason == ReasonCode.InDoubt,
             step.StartedAt,
-            step.EndedAt
+            step.EndedAt,
+            WaitReason: step.Wait?.Reason
         );
 }

@@ -70,10 +70,14 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         var sums = await sources.SumsAsync([runId], cancellationToken);
         var listed = await list.FindAsync(runId, cancellationToken);
         var asking = await sources.AskingPeopleAsync([runId], cancellationToken);
-        return (
-            RunProjection.Of(run, sums.GetValueOrDefault(runId, RunSums.None), listed?.Stuck, listed?.Version ?? 0, asking.Contains(runId)),
-            run.TraceId
+        var summary = RunProjection.Of(
+            run,
+            sums.GetValueOrDefault(runId, RunSums.None),
+            listed?.Stuck,
+            listed?.Version ?? 0,
+            asking.Contains(runId)
         );
+        return ((await list.WithWaitsAsync([summary], cancellationToken))[0], run.TraceId);
     }
 
     public async Task<(long Input, long Output, long Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken) =>
@@ -204,26 +208,6 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             cancellationToken
         );
 
-    /// <summary>Steps that no worker carries out at the moment.</summary>
-    public async Task<IReadOnlyDictionary<string, IdleStep>> IdleAsync(Guid runId, CancellationToken cancellationToken) =>
-        (
-            await reads.QueryAsync(
-                new Statement(
-                    $"SELECT c.step_id, {StepNeeds.Words}, c.expires_at, c.expires_at > (SELECT {sql.Now}) FROM {sql.Table("coord_v1_claims")} c "
-                        + "WHERE c.run_id = @run AND c.state = 'open' AND c.owner IS NULL",
-                    ("run", runId, ColumnKind.Uuid)
-                ),
-                row => (Step: row.GetString(0), Needs: row.Text(1), Until: sql.ReadTime(row, 2), IsLater: row.GetBoolean(3)),
-                cancellationToken
-            )
-        )
-            .DistinctBy(row => row.Step, StringComparer.Ordinal)
-            .ToDictionary(
-                row => row.Step,
-                row => new IdleStep(row.Needs, row.Needs is null && row.IsLater ? row.Until : null),
-                StringComparer.Ordinal
-            );
-
     /// <summary>What steps were given and gave. What is stored beside the run is put in its place as far as a page bears it; of the rest the size is told.</summary>
     public async Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken)
     {
@@ -344,10 +328,11 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         reads.QueryAsync(
             new Statement(
                 $"""
-                SELECT s.step_id, s.status, s.attempt, s.reason, s.detail, s.incident_id, s.waiting_on || COALESCE(' with ' || {StepNeeds.Words}, ''), s.wait_ends_at,
+                SELECT s.step_id, s.status, s.attempt, s.reason, s.detail, s.incident_id, COALESCE(w.waits_for, s.waiting_on), COALESCE(w.ends_at, s.wait_ends_at),
                   s.question_id, s.percent, s.note, s.completed_as, s.in_doubt, s.started_at, s.ended_at, s.waited_ms, s.worked_ms,
-                  CASE WHEN c.owner IS NOT NULL THEN c.claimed_at END
+                  CASE WHEN c.owner IS NOT NULL THEN c.claimed_at END, w.reason
                 FROM {sql.Table("coord_v1_steps")} s
+                LEFT JOIN (SELECT * FROM {sql.Table("coord_v1_waits")} WHERE run_id = @run) w ON w.step_id = s.step_id
                 LEFT JOIN {sql.Table(
                     "coord_v1_claims"
                 )} c ON c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt AND c.state = 'open'
@@ -373,7 +358,8 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
                 sql.Time(row, 14),
                 row.Long(15),
                 row.Long(16),
-                sql.Time(row, 17)
+                sql.Time(row, 17),
+                row.Text(18)
             ),
             cancellationToken
         );
@@ -426,8 +412,3 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         );
     }
 }
-
-/// <summary>A step that no worker carries out at the moment.</summary>
-/// <param name="Needs">What it needs of a worker; null: any will do.</param>
-/// <param name="RestsUntil">What its agent calls is away, or has asked for a pause: nobody begins earlier.</param>
-internal sealed record IdleStep(string? Needs, DateTimeOffset? RestsUntil);

@@ -33,7 +33,7 @@ internal static class RunPages
                     row.Reason,
                     row.Detail,
                     row.IncidentId,
-                    WaitKinds.Of(row.Status),
+                    WaitKinds.Of(row.Status, row.WaitReason),
                     row.WaitingOn,
                     row.WaitEndsAt,
                     row.QuestionId,
@@ -55,6 +55,7 @@ internal static class RunPages
                 {
                     WaitedMs = row.WaitedMs,
                     WorkedMs = row.WorkedMs,
+                    SuspendedMs = history.SuspendedMs,
                 };
             }),
         ];
@@ -110,9 +111,9 @@ internal static class RunPages
             EndedAt = then.EndedAt,
             StepsDone = then.Steps.Count(step => step.Status == StepWords.Done),
             CurrentStep = current?.StepId,
-            WaitKind = current is null ? null : WaitKinds.Of(current.Status),
+            WaitKind = current is null ? null : WaitKinds.Of(current.Status, current.Wait?.Reason),
             WaitsFor = current?.WaitingOn,
-            WaitEndsAt = current?.WaitEndsAt,
+            WaitEndsAt = current?.Wait?.Until ?? current?.WaitEndsAt,
             Stuck = null,
             Retries = file.History.Count(entry => entry.Event is HistoryEvents.StepRetry or HistoryEvents.CompensationRetry),
             InDoubt = file.Steps.Any(step => step.InDoubt),

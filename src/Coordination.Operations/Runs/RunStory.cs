@@ -1,8 +1,9 @@
+using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
-/// <summary>What became of a run, or what it waits for, in one sentence made by rule from names and our own words.</summary>
+/// <summary>What became of a run, or what it waits for, in one sentence made by rule.</summary>
 internal static class RunStory
 {
     /// <param name="run">As it is, or was.</param>
@@ -10,14 +11,14 @@ internal static class RunStory
     /// <param name="now">The moment it is told at.</param>
     /// <param name="stuck">Why it does not move.</param>
     /// <param name="ballots">Its ballots as of then: a step that was voted down was not failed by its agent.</param>
-    /// <param name="idle">Steps that no worker carries out at the moment.</param>
+    /// <param name="rows">Its steps with the reasons for which they wait.</param>
     public static string Of(
         RunAt run,
         DateTimeOffset startedAt,
         DateTimeOffset now,
         string? stuck,
         IReadOnlyList<BallotSummary>? ballots = null,
-        IReadOnlyDictionary<string, IdleStep>? idle = null
+        IReadOnlyList<StepRow>? rows = null
     )
     {
         var done = run.Steps.Count(step => step.Status == StepWords.Done);
@@ -34,15 +35,17 @@ internal static class RunStory
             "failed" => $"Failed after {lasted}{because}{tail}.",
             "cancelled" => $"Cancelled after {lasted}{tail}.",
             "expired" => $"Its deadline passed after {lasted}, with {done + undone} of {Steps(all)} done{tail}.",
-            "cancelling" => $"Being cancelled{Waiting(run, ballots, idle)}.",
-            "compensating" => $"Being compensated{because}{Waiting(run, ballots, idle)}.",
+            "cancelling" => $"Being cancelled{Waiting(run, ballots, rows)}.",
+            "compensating" => $"Being compensated{because}{Waiting(run, ballots, rows)}.",
             _ when stuck is not null => $"Stuck: {stuck}.",
-            _ => $"Running for {lasted}, {done} of {Steps(all)} done{Waiting(run, ballots, idle)}.",
+            _ when rows?.FirstOrDefault(row => row.WaitReason == WaitReason.Paused) is { } paused =>
+                $"Paused with {done} of {Steps(all)} done; '{paused.StepId}' waits for {paused.WaitingOn}.",
+            _ => $"Running for {lasted}, {done} of {Steps(all)} done{Waiting(run, ballots, rows)}.",
         };
     }
 
     /// <summary>What a step waits for, for the middle of a sentence.</summary>
-    private static string Waiting(RunAt run, IReadOnlyList<BallotSummary>? ballots, IReadOnlyDictionary<string, IdleStep>? idle)
+    private static string Waiting(RunAt run, IReadOnlyList<BallotSummary>? ballots, IReadOnlyList<StepRow>? rows)
     {
         var waiting = run.Steps.Where(step => StepWords.IsUnderWay(step.Status)).ToList();
         if (waiting.Count == 0)
@@ -50,10 +53,9 @@ internal static class RunStory
         var step = waiting[0];
         var what = step.Status switch
         {
-            StepWords.Dispatched when idle?.GetValueOrDefault(step.StepId) is { RestsUntil: { } until } =>
-                $"'{step.StepId}' resumes at {until:HH:mm:ss} UTC: a service that agent {step.AgentType} calls is down or rate-limiting",
-            StepWords.Dispatched when idle?.GetValueOrDefault(step.StepId) is { Needs: var needs } =>
-                $"'{step.StepId}' waits for agent {step.AgentType}{(needs is null ? "" : $" with {needs}")}",
+            StepWords.Dispatched
+            or StepWords.Compensating when rows?.FirstOrDefault(row => row.StepId == step.StepId) is { WaitReason: not null } row =>
+                $"'{step.StepId}' waits for {row.WaitingOn}",
             StepWords.Dispatched => $"agent {step.AgentType} is working on '{step.StepId}'{Attempt(step)}",
             StepWords.RetryWait => $"'{step.StepId}' waits for its next attempt ({step.Reason})",
             StepWords.InputWait => $"'{step.StepId}' waits for a person's answer",

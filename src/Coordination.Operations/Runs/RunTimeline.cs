@@ -39,6 +39,9 @@ public sealed record TimelineBar(
 {
     /// <summary>Of the lane that shows the undoing.</summary>
     public bool Undo { get; init; }
+
+    /// <summary>Why the step was suspended, for a bar of the kind <c>suspended</c>.</summary>
+    public string? Reason { get; init; }
 }
 
 /// <summary>Makes the timeline from plan and history. Pure.</summary>
@@ -134,8 +137,10 @@ internal static class RunTimeline
     }
 
     /// <summary>How long the order was on its way, as the first entry about its answer has it.</summary>
-    private static TimeSpan Waited(RunEvent entry) =>
-        long.TryParse(entry.Detail.GetValueOrDefault("waitedMs"), out var waited) ? TimeSpan.FromMilliseconds(waited) : TimeSpan.Zero;
+    private static TimeSpan Waited(RunEvent entry) => Milliseconds(entry, "waitedMs");
+
+    private static TimeSpan Milliseconds(RunEvent entry, string name) =>
+        long.TryParse(entry.Detail.GetValueOrDefault(name), out var value) ? TimeSpan.FromMilliseconds(value) : TimeSpan.Zero;
 
     /// <summary>What is over of the work; of a step that only waited, of its waits.</summary>
     public static long Took(IReadOnlyList<TimelineBar> bars) =>
@@ -174,6 +179,17 @@ internal static class RunTimeline
                 case HistoryEvents.StepDispatched:
                     Close(entry, "done");
                     Open(entry, "work");
+                    break;
+                case HistoryEvents.StepSuspended:
+                    Close(entry, "done");
+                    Open(entry, "suspended", entry.Detail.GetValueOrDefault("for"));
+                    bars[^1] = bars[^1] with { Reason = reason, Undo = undoing, Attempt = undoing ? undos : entry.Attempt };
+                    break;
+                case HistoryEvents.StepResumed when bars is [.., { Kind: "suspended", To: null } wait]:
+                    // The step was due before a worker resumed it, and that time is queue time.
+                    var due = wait.From + Milliseconds(entry, "suspendedMs");
+                    Close(entry with { At = due }, "done");
+                    Open(entry with { At = due }, undoing ? "undo" : "work");
                     break;
                 case HistoryEvents.StepCompleted:
                     Close(entry, "done");

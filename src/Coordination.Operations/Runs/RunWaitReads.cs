@@ -38,11 +38,11 @@ internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads ti
     private static IReadOnlyList<RunWait> Rows(RunFile file, StuckVerdict verdict) =>
         [
             .. file
-                .Steps.Where(step => WaitKinds.Of(step.Status) is not null)
+                .Steps.Where(step => WaitKinds.Of(step.Status, step.WaitReason) is not null)
                 .OrderBy(step => step.Status == StepWords.Pending)
                 .Select(step => new RunWait(
                     step.StepId,
-                    WaitKinds.Of(step.Status)!,
+                    WaitKinds.Of(step.Status, step.WaitReason)!,
                     step.Status == StepWords.Pending ? Earlier(file, step.StepId) : step.WaitingOn ?? "",
                     Since(file, step),
                     step.WaitEndsAt,

@@ -185,6 +185,7 @@ internal static class TableRights
         "coord_v1_stops",
         "coord_v1_timers",
         "coord_v1_voters",
+        "coord_v1_waits",
     ];
 
     /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>

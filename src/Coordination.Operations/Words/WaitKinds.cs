@@ -26,10 +26,14 @@ internal static class WaitKinds
                 }
             );
 
-    /// <summary>What it waits for; null when it waits for nothing.</summary>
-    public static string? Of(string status) =>
+    /// <summary>The reason in <c>coord_v1_waits</c> of a step that is due and has no worker yet.</summary>
+    public const string Queued = "queued";
+
+    /// <summary>What a step waits for; null when it waits for nothing. A suspended step has the reason of its suspension.</summary>
+    public static string? Of(string status, string? reason) =>
         status switch
         {
+            StepWords.Dispatched or StepWords.Compensating when reason is not (null or Queued) => reason,
             StepWords.Pending => EarlierSteps,
             StepWords.Dispatched => Worker,
             StepWords.RetryWait => Retry,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Claims;
 

@@ -45,6 +45,10 @@ internal static class HistoryEvents
     /// <summary>An answer was not accepted, and the question stays open.</summary>
     public const string AnswerRefused = "answer-refused";
     public const string StepDispatched = "step-dispatched";
+
+    /// <summary>The attempt waits without a slot.</summary>
+    public const string StepSuspended = "step-suspended";
+    public const string StepResumed = "step-resumed";
     public const string StepCompleted = "step-completed";
 
     /// <summary>An attempt failed, and another follows.</summary>

@@ -3,7 +3,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Sagas.Claims;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 

@@ -102,6 +102,18 @@ internal sealed record RunAt
                 id,
                 s => s.Waits(StepWords.Dispatched, entry) with { StartedAt = s.StartedAt ?? entry.At }
             ),
+            HistoryEvents.StepSuspended => Step(
+                id,
+                s =>
+                    s with
+                    {
+                        Wait = new(Said("reason")!, Said("for")!, entry.At, Said("remainingMs") is { } ms ? entry.At + Delay(ms) : null),
+                    }
+            ),
+            HistoryEvents.StepResumed => Step(
+                id,
+                s => s with { Wait = null, SuspendedMs = (s.SuspendedMs ?? 0) + (long)Delay(Said("suspendedMs")).TotalMilliseconds }
+            ),
             HistoryEvents.StepCompleted => (this with { Completed = Completed + 1 }).Step(
                 id,
                 s =>

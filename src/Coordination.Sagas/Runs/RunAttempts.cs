@@ -1,6 +1,7 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
 namespace Coordination.Sagas.Runs;
@@ -17,6 +18,7 @@ internal sealed class RunMetrics : IDisposable
     private readonly Histogram<double> stepDuration;
     private readonly Histogram<double> waited;
     private readonly Histogram<double> worked;
+    private readonly Histogram<double> suspended;
 
     public RunMetrics()
     {
@@ -36,6 +38,10 @@ internal sealed class RunMetrics : IDisposable
             "Time from a step's first dispatch to its end, by agent type and status"
         );
         waited = meter.CreateDuration("coordination.steps.waited", "Time an attempt spent in transit and in queues, by agent type");
+        suspended = meter.CreateDuration(
+            "coordination.steps.suspended",
+            "Time a step spent waiting for something other than a slot, by agent type and reason"
+        );
         worked = meter.CreateDuration("coordination.steps.worked", "Time an attempt spent in a worker, by agent type");
     }
 
@@ -66,6 +72,8 @@ internal sealed class RunMetrics : IDisposable
                 waited.Record(((step.WaitedMs ?? 0) - (was.WaitedMs ?? 0)) / 1_000.0, Tag("agent_type", step.AgentType));
                 worked.Record(((step.WorkedMs ?? 0) - (was.WorkedMs ?? 0)) / 1_000.0, Tag("agent_type", step.AgentType));
             }
+            if (FinishedWait(was, step) is var (reason, lasted))
+                suspended.Record(lasted.TotalSeconds, Tag("agent_type", step.AgentType), Tag("reason", reason));
             if (step.StartedAt is { } start && was.EndedAt is null && step.EndedAt is { } end)
                 stepDuration.Record(
                     (end - start).TotalSeconds,
@@ -76,6 +84,21 @@ internal sealed class RunMetrics : IDisposable
         if (after.IsTerminal && !before.IsTerminal)
             Ended(after);
     }
+
+    private static (string Reason, TimeSpan Lasted)? FinishedWait(StepState was, StepState step) =>
+        was switch
+        {
+            { Wait: { } wait } when step.SuspendedMs != was.SuspendedMs => (
+                wait.Reason,
+                TimeSpan.FromMilliseconds((step.SuspendedMs ?? 0) - (was.SuspendedMs ?? 0))
+            ),
+            { Status: StepStatus.RetryWait or StepStatus.CompensationWait or StepStatus.InputWait, AccountedUntil: { } since }
+                when step.Attempt > was.Attempt && since >= was.SentAt => (
+                was.Status == StepStatus.InputWait ? "human-input" : WaitReason.Backoff,
+                step.SentAt!.Value - since
+            ),
+            _ => null,
+        };
 
     public void Dispose() => meter.Dispose();
 

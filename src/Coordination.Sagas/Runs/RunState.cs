@@ -180,6 +180,7 @@ public sealed record StepState
     public string? WaitingOn =>
         Status switch
         {
+            _ when Wait is { } wait => wait.For,
             StepStatus.Pending => "earlier steps",
             StepStatus.Dispatched => $"agent {AgentType}",
             StepStatus.RetryWait => "the next attempt",
@@ -269,6 +270,21 @@ public sealed record StepState
     /// <summary>The time that its attempts spent in workers, in milliseconds.</summary>
     public long? WorkedMs { get; init; }
 
+    /// <summary>Why the current attempt is suspended; null if it is queued or running.</summary>
+    [JsonInclude]
+    internal Suspended? Wait { get; init; }
+
+    [JsonInclude]
+    internal int? Suspensions { get; init; }
+
+    /// <summary>The duration of its finished suspensions, in milliseconds.</summary>
+    [JsonInclude]
+    internal long? SuspendedMs { get; init; }
+
+    /// <summary>The time up to which the three totals account for the step.</summary>
+    [JsonInclude]
+    internal DateTimeOffset? AccountedUntil { get; init; }
+
     /// <summary>Whether a child run of this step has passed its pivot, which also counts as this run's pivot.</summary>
     [JsonInclude]
     internal bool? CalledPastPivot { get; init; }
@@ -283,3 +299,10 @@ public sealed record StepState
     /// <summary>Last reported note.</summary>
     public string? Note { get; init; }
 }
+
+/// <summary>The suspension of an attempt, as its worker has reported it.</summary>
+/// <param name="Reason">One of <see cref="WaitReason"/>.</param>
+/// <param name="For">Completes "The step waits for".</param>
+/// <param name="Since">When the host learned of it.</param>
+/// <param name="Until">When it ends by itself; null if that is unknown.</param>
+internal sealed record Suspended(string Reason, string For, DateTimeOffset Since, DateTimeOffset? Until);

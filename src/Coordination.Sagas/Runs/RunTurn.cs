@@ -41,17 +41,6 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         && run.Find(answer.StepId) is { Status: StepStatus.InputWait } step
         && step.Question?.QuestionId == answer.QuestionId;
 
-    /// <summary>Records the time that a worker reports for an attempt. The rest of the elapsed time counts as waiting.</summary>
-    public void Worked(string stepId, long? workedMs)
-    {
-        if (workedMs is not { } worked || At(stepId).SentAt is not { } sentAt)
-            return;
-        worked = Math.Max(0, worked);
-        var waited = Math.Max(0, (long)(context.Now - sentAt).TotalMilliseconds - worked);
-        Update(stepId, s => s with { WaitedMs = (s.WaitedMs ?? 0) + waited, WorkedMs = (s.WorkedMs ?? 0) + worked });
-        times = (stepId, waited, worked);
-    }
-
     /// <summary>A second submission of the same run.</summary>
     public void Submitted(SubmitRun submission)
     {
@@ -86,21 +75,6 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 ],
             }
         );
-    }
-
-    public void Progress(StepProgress progress)
-    {
-        // Messages overtake each other, and the attempt's result may overtake its last report.
-        var isNewest = progress.Sequence is { } sequence
-            ? run.Find(progress.StepId) is { } step && step.Attempt == progress.Attempt && !(step.ProgressSequence >= sequence)
-            : IsCurrent(progress, StepStatus.Dispatched) || IsCurrent(progress, StepStatus.Compensating);
-        if (isNewest)
-            Update(
-                progress.StepId,
-                s => s with { Percent = progress.Percent, Note = progress.Note, ProgressSequence = progress.Sequence ?? s.ProgressSequence }
-            );
-        else
-            Refuse(ReasonCode.StaleGeneration, $"progress of attempt {progress.Attempt} of step '{progress.StepId}' is out of date");
     }
 
     public void CancelRequested(CancelRun cancel)
@@ -237,6 +211,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
     private StepState Update(string id, Func<StepState, StepState> change)
     {
         var changed = change(At(id));
+        if (changed.Wait is not null && (changed.Status, changed.Attempt) != (At(id).Status, At(id).Attempt))
+            changed = changed with { Wait = null };
         run = run with { Steps = run.Steps.SetItem(index[id], changed) };
         return changed;
     }

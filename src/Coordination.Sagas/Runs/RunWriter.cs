@@ -1,6 +1,5 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Sagas.Claims;
 using Coordination.Workers;
 using Microsoft.Extensions.Logging;
 
@@ -68,7 +67,7 @@ internal sealed class RunWriter(
     {
         if (parent is { Call: not null })
         {
-            await claims.WakeAsync(delivery.Work, parent.RunId, parent.StepId, delivery.Token);
+            await claims.WakeAsync(delivery.Work, new WakeKey.Step(parent.RunId, parent.StepId), delivery.Token);
             delivery.Work.OnCommitted(ends.Wake);
         }
         delivery.Work.OnCommitted(() => ends.Tell(runId));

@@ -27,6 +27,14 @@ internal sealed record StepAt
     public DateTimeOffset? EndedAt { get; init; }
     public DateTimeOffset? WaitEndsAt { get; init; }
 
+    /// <summary>The last suspension, unless the step has resumed.</summary>
+    public Suspended? Wait
+    {
+        get => Status is StepWords.Dispatched or StepWords.Compensating ? field : null;
+        init;
+    }
+    public long? SuspendedMs { get; init; }
+
     /// <summary>Whether a child run of this step has passed its pivot.</summary>
     public bool CalledPastPivot { get; init; }
 
@@ -34,6 +42,7 @@ internal sealed record StepAt
     public string? WaitingOn =>
         Status switch
         {
+            _ when Wait is { } wait => wait.For,
             StepWords.Pending => "earlier steps",
             StepWords.Dispatched => $"agent {AgentType}",
             StepWords.RetryWait => "the next attempt",
@@ -49,6 +58,7 @@ internal sealed record StepAt
         {
             Status = status,
             Attempt = entry.Attempt ?? Attempt,
+            Wait = null,
             WaitEndsAt = null,
         };
 

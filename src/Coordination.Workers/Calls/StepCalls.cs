@@ -20,7 +20,7 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
             end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, either.Token) : end;
         }
 
-        suspension.Activity.ChildRunEnded();
+        suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 

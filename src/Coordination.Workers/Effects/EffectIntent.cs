@@ -34,6 +34,12 @@ internal sealed record EffectIntent
     /// <summary>Whether the effect has its own row, which keeps two processes from both executing it. Reads and model calls have none.</summary>
     public bool IsKept { get; init; } = true;
 
+    /// <summary>The stop scopes of this call, to be appended to those of its step.</summary>
+    public string CallPlaces => StopPlaces.OfCall(Tool.Id, Args);
+
+    /// <summary>What a model is asked for; null for a tool.</summary>
+    public ModelCall? Model { get; init; }
+
     /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>
     public CancellationToken Cancellation { get; init; }
 
@@ -80,3 +86,6 @@ internal sealed record EffectIntent
         return System.Text.Encoding.UTF8.GetString(CanonicalJson.Of(at));
     }
 }
+
+/// <summary>The requested model, if the client names it, and the limit on its output, if the caller has set one.</summary>
+internal sealed record ModelCall(string? Name, int? MaxOutputTokens);

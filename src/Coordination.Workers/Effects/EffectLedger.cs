@@ -94,11 +94,6 @@ internal sealed class EffectLedger(
         var change = intent.IsKept
             ? new EffectChange(intent, EffectStatus.Open, IsCall: true, Find(intent.Key)?.Version ?? 0, redeems)
             : null;
-        if (!intent.IsAnnounced)
-        {
-            await journal.AdmitReadAsync(record);
-        }
-
         var result = intent.IsAnnounced ? await journal.AppendAsync(record, change) : AppendResult.Stored;
         if (result == AppendResult.Stored)
         {

@@ -147,7 +147,7 @@ internal sealed class EffectSession
         }
     }
 
-    /// <summary>Runs a call of the library and records a stop or a shutdown that ends it, so that the agent cannot take either for a failure.</summary>
+    /// <summary>Runs a call of the library and records a suspension or a shutdown that ends it, so that the agent cannot take either for a failure.</summary>
     public async Task<T> SuspendableAsync<T>(Func<Task<T>> call)
     {
         try
@@ -155,7 +155,7 @@ internal sealed class EffectSession
             return await call();
         }
         catch (Exception signal)
-            when (signal is SuspendSignal { Wait: Wait.Paused }
+            when (signal is SuspendSignal { Wait: { IsAwaited: false } and not Wait.CompatibleWorker }
                 || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown)
             )
         {

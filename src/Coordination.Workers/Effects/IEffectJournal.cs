@@ -12,9 +12,8 @@ internal interface IEffectJournal
     /// <exception cref="OperationCanceledException">The claim is lost or cancelled, so the attempt must stop.</exception>
     Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change);
 
-    /// <summary>Admits a read, which appends no intent. Only a stop of its tool pauses it.</summary>
-    /// <exception cref="SuspendSignal">Its tool is stopped.</exception>
-    Task AdmitReadAsync(JournalRecord intent) => Task.CompletedTask;
+    /// <summary>Finds a known stop that pauses the call. Only a stop of its tool pauses a read.</summary>
+    Task<FleetStop?> StopOfAsync(EffectIntent intent);
 
     /// <summary>Loads a result that the journal stores by reference; null if it has been deleted.</summary>
     Task<byte[]?> ReadAsync(BodyReference result);

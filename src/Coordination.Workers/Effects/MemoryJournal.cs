@@ -7,8 +7,8 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
     private readonly List<JournalRecord> records = [];
     private readonly Dictionary<Guid, string> uses = [];
 
-    /// <summary>Returns the signal of a stop that pauses the call; null if the call may start.</summary>
-    public Func<JournalRecord, SuspendSignal?> Holding { get; set; } = _ => null;
+    /// <summary>Returns the stop that pauses the call; null if the call may start.</summary>
+    public Func<EffectIntent, FleetStop?> Holding { get; set; } = _ => null;
 
     public DateTimeOffset Now
     {
@@ -29,13 +29,6 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
 
     public Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> added, EffectChange? change)
     {
-        if (
-            added.Where(record => record.Kind == JournalKind.Intent).Select(Holding).FirstOrDefault(held => held is not null) is { } stopped
-        )
-        {
-            return Task.FromException<AppendResult>(stopped);
-        }
-
         lock (gate)
         {
             records.AddRange(added);
@@ -48,7 +41,7 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
         }
     }
 
-    public Task AdmitReadAsync(JournalRecord intent) => Holding(intent) is { } held ? Task.FromException(held) : Task.CompletedTask;
+    public Task<FleetStop?> StopOfAsync(EffectIntent intent) => Task.FromResult(Holding(intent));
 
     /// <summary>This journal never stores a result by reference.</summary>
     public Task<byte[]?> ReadAsync(BodyReference result) => Task.FromResult<byte[]?>(null);

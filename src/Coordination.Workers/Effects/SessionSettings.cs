@@ -45,6 +45,9 @@ internal sealed record SessionSettings
     /// <summary>Tokens the run may spend; null without a limit.</summary>
     public long? TokenBudget { get; init; }
     public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }
+
+    /// <summary>The last gates, which hold something that is shared with other attempts. Nothing waits between them and the intent.</summary>
+    public IReadOnlyList<ICallGate> Gates { get; init; } = [];
     public required IRetryBudgets Budgets { get; init; }
     public required CallTimes Times { get; init; }
     public required WorkerMetrics Metrics { get; init; }

@@ -22,8 +22,8 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <inheritdoc cref="IEffectJournal.ReadAsync"/>
     public Task<byte[]?> ReadAsync(BodyReference result) => journal.ReadAsync(result);
 
-    /// <inheritdoc cref="IEffectJournal.AdmitReadAsync"/>
-    public Task AdmitReadAsync(JournalRecord intent) => journal.AdmitReadAsync(intent);
+    /// <inheritdoc cref="IEffectJournal.StopOfAsync"/>
+    public Task<FleetStop?> StopOfAsync(EffectIntent intent) => journal.StopOfAsync(intent);
 
     public Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken) =>
         journal.AdmitAsync(intent, cancellationToken);

@@ -37,7 +37,7 @@ internal sealed class StepIntake(
         CancellationToken cancellationToken
     )
     {
-        var needs = Needs.Of(step, agent);
+        var needs = WorkerNeeds.Of(step, agent);
         if (agent.Options.Inline && needs is null)
         {
             await AcceptInlineAsync(work, agent, step, envelope, cancellationToken);
@@ -46,6 +46,15 @@ internal sealed class StepIntake(
 
         // The timestamp precedes all database work, so the lease cannot be older than it.
         var claim = Claim(step with { AgentType = agent.Type }, envelope, default, time.GetTimestamp());
+        if (
+            needs is not null
+            && await claims.LookAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken) is (var now, null)
+        )
+        {
+            var wait = new Wait.CompatibleWorker(needs.Contract, needs.Definition);
+            answers.Report(work, claim, agent, new ProgressReport(null, null, 0).Suspended(wait, now, TimeSpan.Zero));
+        }
+
         var row = needs is null ? claims.Insert(work, claim, owned: slot is not null) : claims.InsertAside(work, claim, needs);
         work.OnCommitted(() =>
         {

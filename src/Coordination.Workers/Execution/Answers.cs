@@ -22,6 +22,15 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
         }
     }
 
+    /// <summary>Adds a progress report to the unit of work. A vote reports nothing, because it belongs to no step.</summary>
+    public void Report(IUnitOfWork work, StepClaim claim, AgentRegistration agent, ProgressReport report)
+    {
+        if (claim.Order is not VoteOrder)
+        {
+            work.Send(To(claim.Order, claim.Envelope, agent, report.Of(claim.Order)));
+        }
+    }
+
     private OutgoingMessage To(StepOrder order, Envelope asked, AgentRegistration agent, object message) =>
         order is VoteOrder vote
             // A ballot is not a run: its id is the message's group id and appears in no header.

@@ -114,9 +114,8 @@ internal sealed class AttemptRunner(
         outcome switch
         {
             AttemptOutcome.Reply reply => AnswerAsync(attempt, reply.Answer),
-            AttemptOutcome.Suspend { Wait: Wait.CompatibleWorker needs } => HandBackAsync(attempt, needs),
             AttemptOutcome.Suspend suspend => SuspendAsync(attempt, suspend.Wait, progress),
-            AttemptOutcome.Release => HandBackAsync(attempt, null),
+            AttemptOutcome.Release => HandBackAsync(attempt),
             _ => Task.FromResult(Fenced(attempt)),
         };
 
@@ -144,6 +143,11 @@ internal sealed class AttemptRunner(
         if (claim.CancelRequested)
         {
             return (Failed(AttemptFailures.Cancelled), Task.CompletedTask);
+        }
+
+        if (claim is { DueAt: { } due, Order: not VoteOrder })
+        {
+            await progress.ResumedAsync(claim.ClaimedAt - due);
         }
 
         var limit = StepExecutor.Limit(claim.Order, claim.Envelope, claim.ClaimedAt);
@@ -261,22 +265,13 @@ internal sealed class AttemptRunner(
         return Fenced(attempt);
     }
 
-    /// <summary>Releases the claim to any worker or, if this worker is incompatible, to a compatible one.</summary>
-    private async Task<string> HandBackAsync(Attempt attempt, Wait.CompatibleWorker? needs)
+    private async Task<string> HandBackAsync(Attempt attempt)
     {
         var order = attempt.Claim.Order;
         try
         {
-            if (needs is null)
-            {
-                await claims.HandBackAsync(attempt.Claim, CancellationToken.None);
-                logger.HandedBack(attempt.Agent.Type, order.StepId, order.RunId);
-                return "handed-back";
-            }
-
-            await claims.StandAsideAsync(attempt.Claim, needs, CancellationToken.None);
-            logger.LeftToAnother(attempt.Agent.Type, order.StepId, order.RunId, needs.Contract, needs.Definition);
-            return "left-to-another";
+            await claims.HandBackAsync(attempt.Claim, CancellationToken.None);
+            logger.HandedBack(attempt.Agent.Type, order.StepId, order.RunId);
         }
         catch (Exception exception)
         {
@@ -289,22 +284,17 @@ internal sealed class AttemptRunner(
     /// <summary>Releases the claim until the wait ends, and tells the run what the step waits for.</summary>
     private async Task<string> SuspendAsync(Attempt attempt, Wait wait, ProgressReports progress)
     {
-        var (claim, step, stop) = (attempt.Claim, attempt.Claim.Order, (wait as Wait.Paused)?.Stop);
-        var note = Text.Bounded(wait.Note, 500);
-        var report = progress.Suspended(note);
+        var (claim, step, worked) = (attempt.Claim, attempt.Claim.Order, time.GetElapsedTime(attempt.Claim.AskedAt));
+        var now = claim.ClaimedAt + worked;
         // The agent may have gone on for long after the stop refused its call.
-        var until = stop is not null && !stops.IsInForce(stop.Id) ? DateTimeOffset.MinValue : wait.Latest(claim.ClaimedAt);
+        var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : wait.Latest(now) - now;
+        var report = progress.Suspended(wait, now, worked);
         try
         {
             await using var work = units.Create();
-            claims.Rest(work, claim, until - (claim.ClaimedAt + time.GetElapsedTime(claim.AskedAt)), stop?.Covers);
-            if (step is not VoteOrder)
-            {
-                work.Send(MessageOf(attempt, report));
-            }
-
+            claims.Suspend(work, claim, wait.Key, pause);
+            Send(work, attempt, report);
             await work.CommitAsync(CancellationToken.None);
-            logger.Resting(attempt.Agent.Type, step.StepId, step.RunId, note);
         }
         catch (GuardFailedException)
         {
@@ -313,8 +303,16 @@ internal sealed class AttemptRunner(
         catch (Exception exception)
         {
             logger.HandBackFailed(exception, step.StepId, step.RunId);
+            return "resting";
         }
 
+        if (wait is Wait.CompatibleWorker needs)
+        {
+            logger.LeftToAnother(attempt.Agent.Type, step.StepId, step.RunId, needs.Contract, needs.Definition);
+            return "left-to-another";
+        }
+
+        logger.Resting(attempt.Agent.Type, step.StepId, step.RunId, report.Note!);
         return "resting";
     }
 
@@ -326,11 +324,7 @@ internal sealed class AttemptRunner(
         {
             await using var work = units.Create();
             claims.Extend(work, attempt.Claim);
-            if (step is not VoteOrder)
-            {
-                work.Send(MessageOf(attempt, report));
-            }
-
+            Send(work, attempt, report);
             await work.CommitAsync(cancellationToken);
             attempt.Renewed(askedAt);
         }
@@ -346,11 +340,8 @@ internal sealed class AttemptRunner(
         }
     }
 
-    private OutgoingMessage MessageOf(Attempt attempt, ProgressReport report)
-    {
-        var progress = StepAnswer.Progress(attempt.Claim.Order, report);
-        return answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref progress, attempt.Agent);
-    }
+    private void Send(IUnitOfWork work, Attempt attempt, ProgressReport report) =>
+        answers.Report(work, attempt.Claim, attempt.Agent, report);
 
     private string Fenced(Attempt attempt)
     {

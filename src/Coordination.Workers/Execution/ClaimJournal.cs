@@ -121,17 +121,6 @@ internal sealed class ClaimJournal(
     {
         var unknown = false;
         var intent = records.FirstOrDefault(record => record.Kind == JournalKind.Intent);
-        // Fail early: the commit would be refused too, along with the other commits in its group.
-        if (intent is not null && stops.Stops.Count > 0 && stops.Holding(Claim.Places + intent.CallPlaces) is { } known)
-        {
-            throw SuspendSignal.ForStop(known);
-        }
-
-        if (intent is not null && StopPlaces.IsModelCall(intent.Tool) && await HoldingByAnswerNameAsync(intent) is { } byName)
-        {
-            throw SuspendSignal.ForStop(byName);
-        }
-
         if (records.Any(IsHeavy))
         {
             records = await LightAsync(records);
@@ -192,34 +181,31 @@ internal sealed class ClaimJournal(
         }
     }
 
-    /// <summary>A read commits no intent, so the stops that this process knows decide. The stop command waits until they are fresh.</summary>
-    public async Task AdmitReadAsync(JournalRecord intent)
+    public async Task<FleetStop?> StopOfAsync(EffectIntent intent)
     {
-        await CertainlyAsync(() => stops.GetAsync(CancellationToken.None).AsTask());
-        if (stops.Holding("\n" + intent.CallPlaces) is { } stop)
+        // A read commits no intent, so the stops that this process knows decide. The stop command waits until they are fresh.
+        var known = intent is { IsAnnounced: true, Model: null }
+            ? stops.Stops
+            : await CertainlyAsync(() => stops.GetAsync(CancellationToken.None).AsTask());
+        if (known.Count == 0)
         {
-            throw SuspendSignal.ForStop(stop);
-        }
-    }
-
-    /// <summary>Finds a stop that names the model as its responses do, which is the name that the journal and the metrics show.</summary>
-    private Task<FleetStop?> HoldingByAnswerNameAsync(JournalRecord intent) =>
-        CertainlyAsync(async () =>
-        {
-            foreach (var stop in await stops.GetAsync(CancellationToken.None))
-            {
-                if (
-                    stop.EndedAt is null
-                    && stops.IsInForce(stop.Id)
-                    && await models.CoversAsync(stop.Covers, "\n" + intent.CallPlaces, CancellationToken.None)
-                )
-                {
-                    return stop;
-                }
-            }
-
             return null;
-        });
+        }
+
+        var stop = stops.Holding((intent.IsAnnounced ? Claim.Places : "\n") + intent.CallPlaces);
+        // A stop may name the model as its responses do, which is the name that the journal and the metrics show.
+        foreach (
+            var other in stop is null && intent.Model is not null ? known.Where(one => one.EndedAt is null && stops.IsInForce(one.Id)) : []
+        )
+        {
+            if (await CertainlyAsync(() => models.CoversAsync(other.Covers, "\n" + intent.CallPlaces, CancellationToken.None)))
+            {
+                return other;
+            }
+        }
+
+        return stop;
+    }
 
     private async Task<FleetStop?> HoldingAsync(JournalRecord intent)
     {

@@ -30,7 +30,7 @@ internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
             return;
         }
 
-        mayHoldMore = await claims.ReleaseHeldAsync(next, cancellationToken) > 0;
+        mayHoldMore = await claims.WakeAsync(new WakeKey.Stop(Scope: null), next, cancellationToken) > 0;
         next = Math.Min(next * 2, Most);
     }
 

@@ -1,7 +1,41 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Workers;
 
 /// <summary>A progress report, with its position among those of its attempt.</summary>
-internal sealed record ProgressReport(int? Percent, string? Note, long Sequence);
+internal sealed record ProgressReport(int? Percent, string? Note, long Sequence)
+{
+    public StepWait? Wait { get; private init; }
+    public long? QueuedMs { get; init; }
+
+    /// <summary>Returns the next report, which says why the attempt is suspended. It keeps the agent's last percentage.</summary>
+    public ProgressReport Suspended(Wait wait, DateTimeOffset now, TimeSpan worked) =>
+        new(Percent, Text.Bounded(wait.Note, 500), Sequence + 1)
+        {
+            Wait = new StepWait
+            {
+                Reason = wait.Reason,
+                For = Text.Bounded(wait.For, 500),
+                RemainingMs = wait.EndsAt is { } end ? Milliseconds(end - now) : null,
+                WorkedMs = Milliseconds(worked),
+            },
+        };
+
+    public static long Milliseconds(TimeSpan time) => Math.Clamp((long)time.TotalMilliseconds, 0, StepWait.MaxMs);
+
+    public StepProgress Of(StepOrder order) =>
+        new()
+        {
+            RunId = order.RunId,
+            StepId = order.StepId,
+            Attempt = order.Attempt,
+            Percent = Percent,
+            Note = Note,
+            Sequence = Sequence,
+            Wait = Wait,
+            QueuedMs = QueuedMs,
+        };
+}
 
 /// <summary>
 /// Limits the progress reports of one claim to one a second. Of those that come sooner the newest waits, and is stored when the second is over or the attempt ends.
@@ -55,14 +89,15 @@ internal sealed class ProgressReports(long epoch, Func<ProgressReport, Cancellat
         }
     }
 
-    /// <summary>Makes the report that says why the attempt is suspended. It keeps the agent's last percentage.</summary>
-    public ProgressReport Suspended(string note)
-    {
-        lock (gate)
-        {
-            return newest with { Note = note, Sequence = newest.Sequence + 1 };
-        }
-    }
+    /// <inheritdoc cref="ProgressReport.Suspended"/>
+    public ProgressReport Suspended(Wait wait, DateTimeOffset now, TimeSpan worked) =>
+        Volatile.Read(ref newest).Suspended(wait, now, worked);
+
+    /// <summary>Reports, before the agent starts, that the attempt has resumed and how long it was queued after its wait.</summary>
+    public async Task ResumedAsync(TimeSpan queued) =>
+        // A lost lease stops the attempt through its token.
+        await store(newest with { QueuedMs = ProgressReport.Milliseconds(queued) }, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task SendLaterAsync(ProgressReport sent, Task interval)
     {

@@ -123,21 +123,6 @@ internal sealed record StepAnswer(object Message, string Outcome)
             verdict.Class
         );
 
-    /// <summary>Builds a progress report, which does not end the attempt.</summary>
-    public static StepAnswer Progress(StepOrder order, ProgressReport report) =>
-        new(
-            new StepProgress
-            {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
-                Percent = report.Percent,
-                Note = report.Note,
-                Sequence = report.Sequence,
-            },
-            "progress"
-        );
-
     public static StepAnswer Asks(StepOrder order, InputRequiredException question)
     {
         var (preview, whole) = (Text.Bounded(question.Question, 2_000), WholeText(question.Question));

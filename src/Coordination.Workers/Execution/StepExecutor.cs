@@ -26,9 +26,9 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         CancellationToken stop
     )
     {
-        if (Needs.Of(order, agent) is { } needs)
+        if (WorkerNeeds.Of(order, agent) is { } needs)
         {
-            return new AttemptOutcome.Suspend(needs);
+            return new AttemptOutcome.Suspend(new Wait.CompatibleWorker(needs.Contract, needs.Definition));
         }
 
         var (logger, step) = (loggers.CreateLogger($"Coordination.Agents.{agent.Type}"), order as CarryOutOrder);

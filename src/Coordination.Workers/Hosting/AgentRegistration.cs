@@ -4,8 +4,11 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Workers;
 
 /// <summary>An agent type this process hosts.</summary>
-internal sealed partial class AgentRegistration
+internal sealed partial class AgentRegistration : IClaimTaker
 {
+    public IEnumerable<string> Contracts => BodyContract.SpokenBy(Contract);
+    public IEnumerable<string> Definitions => Options.ContinuesFrom.Prepend(Definition);
+
     /// <param name="type">The agent type's name.</param>
     /// <param name="options">The agent's options.</param>
     /// <param name="agent">The class.</param>

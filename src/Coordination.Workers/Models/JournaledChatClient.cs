@@ -72,7 +72,11 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var recorded = session.ModelKeys.TakeRecorded(hash, to);
         var legacy = recorded is null ? TakeLegacy(prompt, options, legacyFormat, to) : null;
         var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
-        var intent = session.ModelIntent(key, to.Backend, ArgumentsOf(to, basic)) with { Cancellation = cancellationToken };
+        var intent = session.ModelIntent(key, to.Backend, ArgumentsOf(to, basic)) with
+        {
+            Cancellation = cancellationToken,
+            Model = new ModelCall(to.Model, options?.MaxOutputTokens),
+        };
         try
         {
             ChatResponse? fresh = null;

@@ -109,6 +109,10 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<WorkerMetrics>();
         services.AddSingleton<WorkerStop>();
         services.AddSingleton<Suspects>();
+        services.AddSingleton(provider => new ClaimOwner(
+            provider.GetRequiredService<WorkerIdentity>().Owner,
+            provider.GetRequiredService<WorkerOptions>().LeaseTtl
+        ));
         services.AddSingleton<ClaimStore>();
         services.AddSingleton<RunningAttempts>();
         services.AddSingleton<StepExecutor>();

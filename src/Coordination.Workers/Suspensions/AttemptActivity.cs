@@ -42,8 +42,8 @@ internal sealed class AttemptActivity(TimeProvider time)
         }
     }
 
-    /// <summary>The agent is about to get the result of a child run, which may be the winner of a race.</summary>
-    public void ChildRunEnded()
+    /// <summary>The agent is about to go on after a wait, which may be the winner of a race.</summary>
+    public void WaitEnded()
     {
         lock (gate)
         {

@@ -26,7 +26,7 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Completes when the agent keeps running into the signal, as a loop that retries every exception does. Its worker then ends the attempt.</summary>
     public Task Ignored => ignored.Task;
 
-    /// <summary>What the attempt is doing, which decides when a wait for a child run suspends it.</summary>
+    /// <summary>What the attempt is doing, which decides when a wait that the agent awaits suspends it.</summary>
     public AttemptActivity Activity { get; } = new(time);
 
     /// <summary>Whether the cause of a signal is gone. Only a test, which may use one context for several attempts, can remove a cause.</summary>
@@ -43,19 +43,30 @@ internal sealed class Suspension(TimeProvider time)
             lock (gate)
             {
                 signals.RemoveAll(HasLapsed);
-                return (signals.Find(IsDoubt) ?? signals.FirstOrDefault()) switch
-                {
-                    SuspendSignal { Wait: Wait.ChildRuns } => new SuspendSignal(
-                        new Wait.ChildRuns([.. AwaitedRuns.Distinct().Order(StringComparer.Ordinal)])
-                    ),
-                    var other => other,
-                };
+                var first = signals.Find(IsDoubt) ?? signals.FirstOrDefault();
+                return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(WithOthers(wait)) : first;
             }
         }
     }
 
-    private IEnumerable<string> AwaitedRuns =>
-        signals.OfType<SuspendSignal>().Select(signal => signal.Wait).OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names);
+    /// <summary>Parallel branches may wait for different things. The step resumes when the first of them can go on.</summary>
+    private Wait WithOthers(Wait first)
+    {
+        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).ToList();
+        if (first.IsAwaited && all.OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names).ToList() is [_, ..] names)
+        {
+            first = new Wait.ChildRuns([.. names.Distinct().Order(StringComparer.Ordinal)]);
+        }
+        else if (first.IsAwaited)
+        {
+            first = all.Where(wait => wait.IsAwaited).MinBy(wait => wait.EndsAt)!;
+        }
+
+        return first with
+        {
+            EndsAt = all.Min(wait => wait.EndsAt),
+        };
+    }
 
     /// <summary>Whether the calling code may no longer start anything.</summary>
     public bool BlocksCaller => EffectScope.Current is not { MustFinish: true } && Signal is not null;
@@ -66,8 +77,8 @@ internal sealed class Suspension(TimeProvider time)
     {
         lock (gate)
         {
-            // The agent has returned without this child run, for example the loser of Task.WhenAny.
-            if (agentReturned && signal is SuspendSignal { Wait: Wait.ChildRuns } && EffectScope.Current is null)
+            // The agent has returned without waiting for this, for example the loser of Task.WhenAny.
+            if (agentReturned && signal is SuspendSignal { Wait.IsAwaited: true } && EffectScope.Current is null)
             {
                 return signal;
             }
@@ -111,7 +122,7 @@ internal sealed class Suspension(TimeProvider time)
         }
     }
 
-    /// <summary>Completes when a wait for a child run should end: the attempt is idle, suspended for another reason, or over.</summary>
+    /// <summary>Completes when a wait that the agent awaits should suspend it: the attempt is idle, suspended for another reason, or over.</summary>
     /// <inheritdoc cref="AttemptActivity.IdleAsync" path="/param"/>
     public Task IdleAsync(TimeSpan atLeast, CancellationToken cancellationToken) =>
         Activity.IdleAsync(atLeast, () => Volatile.Read(ref agentReturned) || BlocksCaller, cancellationToken);

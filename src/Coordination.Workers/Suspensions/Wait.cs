@@ -1,47 +1,61 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Workers;
 
 /// <summary>Why a suspended step waits. It holds no slot meanwhile, uses up no attempt, and resumes from its journal.</summary>
-internal abstract record Wait
+/// <param name="Reason">One of <see cref="WaitReason"/>.</param>
+/// <param name="For">Completes "The step waits for".</param>
+internal abstract record Wait(string Reason, string For)
 {
     /// <summary>A step that waits for a wake-up resumes after this time even if the wake-up was lost.</summary>
     public static readonly TimeSpan MaxUnwoken = TimeSpan.FromMinutes(30);
 
-    private Wait() { }
-
     /// <summary>The progress note that the step shows meanwhile.</summary>
-    public abstract string Note { get; }
+    public string Note => $"waits for {For}";
 
-    /// <summary>When the step resumes at the latest, by the database clock.</summary>
-    public virtual DateTimeOffset Latest(DateTimeOffset now) => now + MaxUnwoken;
+    /// <summary>What wakes the step besides <see cref="WakeKey.Step"/>.</summary>
+    public virtual WakeKey? Key => null;
 
-    /// <summary>A call may be retried only at a later time.</summary>
-    internal sealed record Backoff(DateTimeOffset Until, string Cause) : Wait
+    /// <summary>When the wait ends by itself, by the database clock; null if only a wake-up ends it.</summary>
+    public DateTimeOffset? EndsAt { get; init; }
+
+    /// <summary>Whether the agent asked for this wait and holds a task for it, which it may also abandon.</summary>
+    public virtual bool IsAwaited => false;
+
+    /// <summary>When the step resumes at the latest.</summary>
+    public virtual DateTimeOffset Latest(DateTimeOffset now) => EndsAt is { } end && end < now + MaxUnwoken ? end : now + MaxUnwoken;
+
+    /// <summary>A wait that needs no wake-up.</summary>
+    internal abstract record Timed : Wait
     {
-        public override string Note => $"resumes at {Until:HH:mm:ss} UTC: {Cause}";
+        protected Timed(string reason, string @for, DateTimeOffset until)
+            : base(reason, @for) => EndsAt = until;
 
-        public override DateTimeOffset Latest(DateTimeOffset now) => Until;
+        public override DateTimeOffset Latest(DateTimeOffset now) => EndsAt!.Value;
     }
 
+    /// <summary>A call may be retried only at a later time.</summary>
+    internal sealed record Backoff(DateTimeOffset Until, string Cause)
+        : Timed(WaitReason.Backoff, $"the end of a backoff at {Until:u}: {Cause}", Until);
+
     /// <summary>The end of any of these child runs wakes the step.</summary>
-    internal sealed record ChildRuns(IReadOnlyList<string> Names) : Wait
+    internal sealed record ChildRuns(IReadOnlyList<string> Names)
+        : Wait(WaitReason.ChildRuns, Names is [var name] ? $"run '{name}'" : $"{Names.Count} runs: {string.Join(", ", Names)}")
     {
-        public override string Note =>
-            Names is [var name] ? $"waits for run '{name}'" : $"waits for {Names.Count} runs: {string.Join(", ", Names)}";
+        public override bool IsAwaited => true;
     }
 
     /// <summary>An operator's stop covers the step's next call.</summary>
-    internal sealed record Paused(FleetStop Stop) : Wait
+    internal sealed record Paused(FleetStop Stop) : Wait(WaitReason.Paused, $"the end of {Stop.InWords}")
     {
-        public override string Note => $"waits for the end of {Stop.InWords}";
-
-        public override DateTimeOffset Latest(DateTimeOffset now) =>
-            Stop.EndsAt is { } end && end < base.Latest(now) ? end : base.Latest(now);
+        public override WakeKey Key => new WakeKey.Stop(Stop.Covers);
     }
 
-    /// <summary>Only a worker with this contract or definition can carry out the step. The run's deadline ends the wait.</summary>
-    internal sealed record CompatibleWorker(string? Contract, string? Definition) : Wait
+    /// <summary>Only a worker with this contract or definition can execute the step. The run's deadline ends the wait.</summary>
+    internal sealed record CompatibleWorker(string? Contract, string? Definition)
+        : Wait(WaitReason.NoCompatibleWorker, "a compatible worker")
     {
-        public override string Note => "waits for a compatible worker";
+        public override WakeKey Key => new WakeKey.Worker(Contract, Definition);
     }
 }
 
@@ -52,5 +66,5 @@ internal sealed class SuspendSignal(Wait wait) : Exception($"The step {wait.Note
 
     public static SuspendSignal ForChildRun(string name) => new(new Wait.ChildRuns([name]));
 
-    public static SuspendSignal ForStop(FleetStop stop) => new(new Wait.Paused(stop));
+    public static SuspendSignal ForStop(FleetStop stop) => new(new Wait.Paused(stop) { EndsAt = stop.EndsAt });
 }

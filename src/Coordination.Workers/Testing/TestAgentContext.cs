@@ -147,7 +147,7 @@ public sealed class TestAgentContext : AgentContext
             throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 
-        Suspension.Activity.ChildRunEnded();
+        Suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
@@ -168,11 +168,9 @@ public sealed class TestAgentContext : AgentContext
     /// <summary>The calls that <see cref="Stops"/> have paused, for example <c>refund@1</c>; <c>model@1</c> for a model.</summary>
     public IReadOnlyList<string> Held => held;
 
-    private SuspendSignal? Holding(JournalRecord intent)
+    private FleetStop? Holding(EffectIntent intent)
     {
-        // Only a stop of its tool pauses a read.
-        var isRead = intent.Class == Words.Of(EffectClass.Pure) && !StopPlaces.IsModelCall(intent.Tool);
-        var places = (isRead ? "\n" : StopPlaces.Of(Tenant, [AgentType], RunId, RunId)) + intent.CallPlaces;
+        var places = (intent.IsAnnounced ? StopPlaces.Of(Tenant, [AgentType], RunId, RunId) : "\n") + intent.CallPlaces;
         var place = Stops.Select(PlaceOf).FirstOrDefault(one => places.Contains(StopPlaces.Line(one), StringComparison.Ordinal));
         if (place is null)
         {
@@ -181,18 +179,16 @@ public sealed class TestAgentContext : AgentContext
 
         lock (held)
         {
-            held.Add(intent.Tool!);
+            held.Add(intent.Tool.Id);
         }
 
-        return SuspendSignal.ForStop(
-            new FleetStop
-            {
-                Id = Guid.CreateVersion7(),
-                Covers = place,
-                SetBy = "the test",
-                SetAt = journal.Now,
-            }
-        );
+        return new FleetStop
+        {
+            Id = Guid.CreateVersion7(),
+            Covers = place,
+            SetBy = "the test",
+            SetAt = journal.Now,
+        };
     }
 
     /// <inheritdoc/>

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
-using Coordination.Sagas.Claims;
 using Coordination.Testing;
 using Coordination.Workers;
 
@@ -86,7 +85,7 @@ public sealed class A_claim_and_a_withdrawal
             ClaimedAt = TimeProvider.System.GetUtcNow(),
             AskedAt = 0,
         };
-        var take = new ClaimStore(fleet.Units, new WorkerIdentity(envelopes), new WorkerOptions(), TimeProvider.System).Taken(claim);
+        var take = new ClaimStore(fleet.Units, new ClaimOwner("worker", TimeSpan.FromSeconds(30)), TimeProvider.System).Taken(claim);
         return (await work.QueryAsync(new Statement(take.Text + " RETURNING 1", take.Parameters), row => row.GetInt32(0), ct)).Count == 1;
     }
 }

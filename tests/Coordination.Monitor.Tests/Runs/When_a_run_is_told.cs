@@ -36,14 +36,10 @@ public sealed class When_a_run_is_told
         Story(sent).ShouldContain("; agent ");
         var step = RunAt.Of(File(sent).Plan, File(sent).History).Steps.First(step => step.Status == StepWords.Dispatched);
 
-        Story(sent, new() { [step.StepId] = new IdleStep(null, null) })
+        Story(sent, [RunMoment.Row(step) with { WaitReason = WaitKinds.Queued }])
             .ShouldEndWith($"; '{step.StepId}' waits for agent {step.AgentType}.");
-        Story(sent, new() { [step.StepId] = new IdleStep("contract pay.v1", null) })
-            .ShouldEndWith($"; '{step.StepId}' waits for agent {step.AgentType} with contract pay.v1.");
-        Story(sent, new() { [step.StepId] = new IdleStep(null, Start.AddSeconds(75)) })
-            .ShouldEndWith(
-                $"; '{step.StepId}' resumes at {Start.AddSeconds(75):HH:mm:ss} UTC: a service that agent {step.AgentType} calls is down or rate-limiting."
-            );
+        Story(sent, [RunMoment.Row(step) with { WaitReason = "paused", WaitingOn = "the end of a stop by ana: audit" }])
+            .ShouldMatch($"^Paused .*; '{step.StepId}' waits for the end of a stop by ana: audit.$");
     }
 
     [Fact]
@@ -364,10 +360,10 @@ public sealed class When_a_run_is_told
 
     private static RunComparison Compare(string[] a, string[] b) => RunCompare.Of(Summary, File(a), Summary, File(b));
 
-    private static string Story(string[] history, Dictionary<string, IdleStep>? idle = null)
+    private static string Story(string[] history, StepRow[]? rows = null)
     {
         var file = File(history);
-        return RunStory.Of(RunAt.Of(file.Plan, file.History), Start, Start.AddSeconds(12), stuck: null, idle: idle);
+        return RunStory.Of(RunAt.Of(file.Plan, file.History), Start, Start.AddSeconds(12), stuck: null, rows: rows);
     }
 
     private static string Seconds(DateTimeOffset? time) => time is { } at ? $"{(at - Start).TotalSeconds:0}" : "";

@@ -59,6 +59,10 @@ internal sealed class RunWork
         );
         services.AddSingleton<WorkerIdentity>();
         services.AddSingleton<WorkerStop>();
+        services.AddSingleton(provider => new ClaimOwner(
+            provider.GetRequiredService<WorkerIdentity>().Owner,
+            provider.GetRequiredService<WorkerOptions>().LeaseTtl
+        ));
         services.AddSingleton<ClaimStore>();
         services.AddSingleton<RunningAttempts>();
         services.AddSingleton<Suspects>();

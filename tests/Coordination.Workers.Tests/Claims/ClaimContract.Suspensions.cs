@@ -31,17 +31,17 @@ public abstract partial class ClaimContract
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
         await Until(async () => (await node.ClaimAsync(order.RunId)).Owner is null, "the step to rest");
-        (await claims.ReleaseHeldAsync(10, Token)).ShouldBe(0);
+        (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(0);
 
         // Nobody knows yet that the other one holds it, too.
         await stops.EndAsync(all.Id, "ada", Token);
-        (await claims.ReleaseHeldAsync(10, Token)).ShouldBe(1);
+        (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(1);
         await Until(() => node.Get<ClaimRecovery>().RecoverOnceAsync(node.Agent, Token), "the step to be taken up again");
         await Until(async () => await node.ClaimAsync(order.RunId) is { Owner: null, Epoch: 2 }, "the step to rest again");
-        (await claims.ReleaseHeldAsync(10, Token)).ShouldBe(0);
+        (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(0);
 
         await stops.EndAsync(own.Id, "ada", Token);
-        (await claims.ReleaseHeldAsync(10, Token)).ShouldBe(1);
+        (await claims.WakeAsync(new WakeKey.Stop(null), 10, Token)).ShouldBe(1);
     }
 
     [Fact]

@@ -5,21 +5,23 @@ namespace Coordination.Workers;
 /// <summary>Refuses an effect with a tier unless a ballot's decision allows exactly this effect.</summary>
 internal sealed class DecisionGate(StepJournal journal, StepFailures failures) : ICallGate
 {
-    public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
+    public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         if (call.Intent.Decision is null)
         {
             return call.Intent.Tool.Tier is { } tier
-                ? await DeniedAsync(
-                    call.Intent,
-                    $"An effect of tier {tier} needs a decision: hold a ballot of that tier over its arguments, then pass new DecisionToken(ballotId, option)."
+                ? new GateVerdict.Refuse(
+                    await DeniedAsync(
+                        call.Intent,
+                        $"An effect of tier {tier} needs a decision: hold a ballot of that tier over its arguments, then pass new DecisionToken(ballotId, option)."
+                    )
                 )
-                : null;
+                : GateVerdict.Admitted;
         }
 
         var admission = await journal.AdmitAsync(call.Intent, cancellationToken);
         call.Redeems = admission.Redeems;
-        return admission.Refusal is null ? null : await DeniedAsync(call.Intent, admission.Refusal);
+        return admission.Refusal is null ? GateVerdict.Admitted : new GateVerdict.Refuse(await DeniedAsync(call.Intent, admission.Refusal));
     }
 
     /// <summary>Builds the failure for a decision that another effect consumed concurrently.</summary>

@@ -1,8 +1,33 @@
 namespace Coordination.Workers;
 
-/// <summary>May refuse a call before its intent is written. An attempt checks its gates in order, and the first refusal wins.</summary>
+/// <summary>Decides on a call before its intent is written. An attempt asks its gates in order, until one does not admit the call.</summary>
 internal interface ICallGate
 {
-    /// <summary>Returns the failure for the agent; null if the call may be made.</summary>
-    ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken);
+    ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken);
+}
+
+/// <summary>What a gate decides.</summary>
+internal abstract record GateVerdict
+{
+    public static readonly GateVerdict Admitted = new Admit(null);
+
+    private GateVerdict() { }
+
+    /// <param name="Settle">Releases or settles what the gate holds for the call. It runs exactly once, also if the call is never made, and must not throw.</param>
+    internal sealed record Admit(Action<CallEnd>? Settle) : GateVerdict;
+
+    /// <summary>The agent gets the failure.</summary>
+    internal sealed record Refuse(EffectFailure Failure) : GateVerdict;
+
+    /// <summary>The step is suspended, whatever the agent catches, and asks for the call again when it resumes.</summary>
+    internal sealed record Suspend(Wait Wait) : GateVerdict;
+}
+
+/// <summary>How an admitted call ended.</summary>
+/// <param name="WasMade">False if a later gate, or the commit of the intent, prevented the call.</param>
+/// <param name="Outcome">The recorded outcome with its duration and usage; null if there is none.</param>
+internal readonly record struct CallEnd(bool WasMade, JournalRecord? Outcome)
+{
+    public bool HasSucceeded =>
+        Outcome?.Status is { } status && (status == Words.Of(EffectStatus.Succeeded) || status == Words.Of(EffectStatus.Accepted));
 }

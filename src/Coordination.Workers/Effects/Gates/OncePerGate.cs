@@ -5,16 +5,18 @@ namespace Coordination.Workers;
 /// <summary>Refuses a business effect that another step has reserved within its deduplication window.</summary>
 internal sealed class OncePerGate(SessionSettings settings, StepJournal journal, StepFailures failures) : ICallGate
 {
-    public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
+    public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         // A step that has already started the effect skips this check.
         if (call.Intent.Guard is not { } guard || call.Known is not null || await journal.HolderAsync(guard) is not { } holder)
         {
-            return null;
+            return GateVerdict.Admitted;
         }
 
         var isOurs = holder.RunId == settings.Order.RunId && string.Equals(holder.StepId, settings.Order.StepId, StringComparison.Ordinal);
-        return isOurs || holder.Until <= journal.Now ? null : await RefusedAsync(call.Intent, holder);
+        return isOurs || holder.Until <= journal.Now
+            ? GateVerdict.Admitted
+            : new GateVerdict.Refuse(await RefusedAsync(call.Intent, holder));
     }
 
     /// <summary>Builds the failure for a business effect that another step reserved concurrently.</summary>

@@ -1,12 +1,20 @@
 namespace Coordination.Workers;
 
-/// <summary>A call that is about to be made, if no gate refuses it.</summary>
+/// <summary>A call that is about to be made, if every gate admits it. It describes tools and models alike, without the types of any SDK.</summary>
 /// <param name="Intent">The effect.</param>
 /// <param name="Known">The effect's current state; null if it was never called.</param>
 internal sealed record PlannedCall(EffectIntent Intent, EffectState? Known)
 {
+    public string Backend => Intent.Tool.Backend;
+
+    /// <inheritdoc cref="EffectIntent.Model"/>
+    public ModelCall? Model => Intent.Model;
+
     /// <summary>Whether the call consumes the effect's decision.</summary>
     public bool Redeems { get; set; }
+
+    /// <summary>The call's outcome, once it is recorded.</summary>
+    public JournalRecord? Outcome { get; set; }
 
     public int Number => (Known?.Calls ?? 0) + 1;
 

@@ -7,23 +7,25 @@ internal sealed class RetryBudgetGate(SessionSettings settings, StepFailures fai
 {
     private static readonly TimeSpan UntilBudget = TimeSpan.FromSeconds(10);
 
-    public async ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
+    public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
-        var backend = call.Intent.Tool.Backend;
         if (!call.IsRetry)
         {
-            settings.Budgets.First(backend);
-            return null;
+            settings.Budgets.First(call.Backend);
+        }
+        else if (!await settings.Budgets.TryTakeAsync(call.Backend, cancellationToken))
+        {
+            var detail = $"'{call.Backend}' fails for everybody: retries are limited to a tenth of the calls.";
+            var pause = UntilBudget * (1 + settings.Jitter());
+            return new GateVerdict.Refuse(failures.Of(call.Intent, ReasonCode.RetryBudgetExhausted, retryable: true, pause, detail));
         }
 
-        return await settings.Budgets.TryTakeAsync(backend, cancellationToken)
-            ? null
-            : failures.Of(
-                call.Intent,
-                ReasonCode.RetryBudgetExhausted,
-                retryable: true,
-                UntilBudget * (1 + settings.Jitter()),
-                $"'{backend}' fails for everybody: retries are limited to a tenth of the calls."
-            );
+        return new GateVerdict.Admit(end =>
+        {
+            if (end.HasSucceeded && call.Number > 1)
+            {
+                settings.Budgets.Recovered(call.Backend);
+            }
+        });
     }
 }

@@ -10,13 +10,15 @@ internal sealed class SlotGate(SessionSettings settings, StepJournal journal, St
     /// <summary>The limit in tests of agents, where there is no slot.</summary>
     private static readonly TimeSpan InTests = TimeSpan.FromSeconds(30);
 
-    public ValueTask<EffectFailure?> RefusalAsync(PlannedCall call, CancellationToken cancellationToken)
+    public ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         var pause = call.PauseFrom(journal.Now);
         return ValueTask.FromResult(
             pause > (settings.HasSlot ? WithSlot : InTests)
-                ? failures.Of(call.Intent, call.Known?.Code ?? ReasonCode.RateLimited, retryable: true, pause, call.Known?.Detail)
-                : null
+                ? new GateVerdict.Refuse(
+                    failures.Of(call.Intent, call.Known?.Code ?? ReasonCode.RateLimited, retryable: true, pause, call.Known?.Detail)
+                )
+                : GateVerdict.Admitted
         );
     }
 }

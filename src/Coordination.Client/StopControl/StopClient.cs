@@ -10,6 +10,7 @@ public sealed class StopClient
     /// <summary>The time within which a blocked transaction acquires a lock that was released.</summary>
     private static readonly TimeSpan Woken = TimeSpan.FromMilliseconds(100);
     private readonly StopStore store;
+    private readonly AdmittedCalls admitted;
     private readonly KnownNames names;
     private readonly TimeProvider time;
 
@@ -17,6 +18,7 @@ public sealed class StopClient
     public StopClient(IUnitOfWorkFactory units, TimeProvider time)
     {
         store = new StopStore(units);
+        admitted = new AdmittedCalls(units, store);
         names = new KnownNames(units);
         this.time = time;
     }
@@ -76,14 +78,14 @@ public sealed class StopClient
         // After this pause the run service knows the stop, so no deadline expires, and any earlier statement holds the lock that is checked next.
         var (pause, doubt) = (Task.Delay(KnownStops.Fresh * 1.5, time, cancellationToken), names.DoubtAsync(place, cancellationToken));
         await pause;
-        if (await store.PassIntentsAsync(of: null, cancellationToken) is { Count: > 0 } held)
+        if (await admitted.PassIntentsAsync(of: null, cancellationToken) is { Count: > 0 } held)
         {
             // An intent that was blocked by an update of its claim may have acquired the lock after this check did.
             await Task.Delay(Woken, time, cancellationToken);
-            await store.PassIntentsAsync(held, cancellationToken);
+            await admitted.PassIntentsAsync(held, cancellationToken);
         }
 
-        var calls = await store.CallsAsync(place, cancellationToken);
+        var calls = await admitted.CallsAsync(place, cancellationToken);
         return (new StopInForce((await FindAsync(id, cancellationToken))!, calls) { Warning = await doubt }, isNew);
 
         bool IsSame(FleetStop known) =>

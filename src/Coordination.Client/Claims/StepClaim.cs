@@ -18,7 +18,7 @@ internal sealed record StepClaim
     /// <summary>How many workers were lost while they held the claim.</summary>
     public int Crashes { get; init; }
 
-    /// <summary>The attempt may have crashed its owners, so no other suspect runs beside it. See <see cref="Suspects"/>.</summary>
+    /// <summary>The attempt may have crashed its owners, so no other suspect runs beside it.</summary>
     public bool Alone { get; init; }
 
     /// <summary>Cancellation was requested before this process took the attempt over.</summary>
@@ -40,6 +40,9 @@ internal sealed record StepClaim
 
     /// <summary>How often the step had been woken when it was claimed.</summary>
     public int Wakes { get; init; }
+
+    /// <summary>When the suspended attempt became due, or would have; null if this claim does not resume one.</summary>
+    public DateTimeOffset? DueAt { get; init; }
 
     /// <summary>The database clock when it was claimed.</summary>
     public required DateTimeOffset ClaimedAt { get; init; }

@@ -1,5 +1,16 @@
 namespace Coordination.Workers;
 
+/// <summary>The process that takes claims, and how long each lease lasts.</summary>
+internal sealed record ClaimOwner(string Name, TimeSpan LeaseTtl);
+
+/// <summary>An agent type in this process, with the versions whose steps it can execute.</summary>
+internal interface IClaimTaker
+{
+    string Type { get; }
+    IEnumerable<string> Contracts { get; }
+    IEnumerable<string> Definitions { get; }
+}
+
 /// <summary>A claim that this worker still owns, as a lease renewal returns it.</summary>
 internal readonly record struct RenewedClaim(Guid Id, long Epoch, bool CancelRequested);
 

@@ -1,10 +1,9 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Sagas.Claims;
+namespace Coordination.Workers;
 
 /// <summary>
 /// The dispatcher's side of the table <c>step_claim</c>. A worker inserts an attempt's row when it claims the command, so an ordinary step costs its run no write here.
@@ -14,14 +13,6 @@ namespace Coordination.Sagas.Claims;
 internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string>> localAgentTypes, TimeProvider time)
 {
     private readonly SqlDialect sql = units.Dialect;
-
-    // Must match the format in which workers store a command, because they read these rows.
-    private static readonly JsonSerializerOptions Stored = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        MaxDepth = 64,
-    };
 
     private const string Columns =
         "id, run_id, step_id, attempt, compensating, agent_type, tenant, state, owner, epoch, crashes, expires_at, cancel_requested, message, envelope, "
@@ -143,28 +134,18 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
 
     private static string Short(string text) => text.Length <= 500 ? text : text[..500];
 
-    /// <summary>Wakes a step whose child run has ended. A worker that is about to suspend the step sees the wake-up too.</summary>
-    public async ValueTask WakeAsync(IUnitOfWork work, Guid runId, string stepId, CancellationToken cancellationToken)
+    /// <summary>Wakes the steps that wait for the key when the unit of work commits.</summary>
+    public async ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
     {
         // External workers that start child runs wait for them by their own means.
-        if (!sql.IsEmbedded && !(areThereClaims |= await AreThereClaimsAsync(work, cancellationToken)))
-            return;
-        work.Execute(
-            new Statement(
-                $"""
-                UPDATE {table} SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
-                WHERE run_id = @run AND step_id = @step AND state = 'open' AND needs_contract IS NULL AND needs_definition IS NULL
-                """,
-                ("run", runId, ColumnKind.Uuid),
-                ("step", stepId, ColumnKind.Text)
-            )
-        );
+        if (sql.IsEmbedded || (areThereClaims = areThereClaims || await AreThereClaimsAsync(work, cancellationToken)))
+            work.Execute(key.Wake(sql));
     }
 
     /// <summary>Stores a command as an open claim for any worker of its type, in case its message was lost.</summary>
     public void LeaveForAnyone(IUnitOfWork work, IStepMessage order, string agentType, Envelope envelope)
     {
-        var message = JsonSerializer.SerializeToNode(order, order.GetType(), Stored)!.AsObject();
+        var message = JsonSerializer.SerializeToNode(order, order.GetType(), StoredOrder.Json)!.AsObject();
         message["compensating"] = order is CompensateStep;
         work.Execute(
             new Statement(
@@ -174,7 +155,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
                         new AttemptKey(order.RunId, order.StepId, order.Attempt, order is CompensateStep, agentType, envelope.Tenant)
                     ),
                     ("message", JsonSerializer.SerializeToUtf8Bytes(message), ColumnKind.Bytes),
-                    ("envelope", JsonSerializer.Serialize(envelope, Stored), ColumnKind.Text),
+                    ("envelope", JsonSerializer.Serialize(envelope, StoredOrder.Json), ColumnKind.Text),
                 ]
             )
         );

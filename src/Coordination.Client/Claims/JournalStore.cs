@@ -8,7 +8,7 @@ namespace Coordination.Workers;
 /// is fenced as soon as a later attempt of its step is claimed, so two attempts never act for one step. No call starts after cancellation is
 /// requested, but the outcome of a call in flight is recorded even after the attempt's reply.
 /// </summary>
-internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity identity)
+internal sealed class JournalStore(IUnitOfWorkFactory units, ClaimOwner owner)
 {
     /// <summary>Rolls back an append by a worker whose claim was taken over.</summary>
     public const string Fenced = "the claim was taken over (FENCED)";
@@ -39,7 +39,7 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity iden
     /// <summary>Adds a record to the unit of work. The whole unit fails with <see cref="Fenced"/> if this worker no longer owns the claim.</summary>
     public void Append(IUnitOfWork work, StepClaim claim, JournalRecord record)
     {
-        record = record.Worker == identity.Owner ? record : record with { Worker = identity.Owner };
+        record = record.Worker == owner.Name ? record : record with { Worker = owner.Name };
         StatementParameter held = ("claim", claim.Id, ColumnKind.Uuid);
         work.Execute(
             record.Kind switch
@@ -59,7 +59,7 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, WorkerIdentity iden
                     $"SELECT 1 FROM {claims} WHERE id = @claim AND epoch = @epoch AND owner = @worker AND state = 'open' AND cancel_requested",
                     ("claim", claim.Id, ColumnKind.Uuid),
                     ("epoch", claim.Epoch, ColumnKind.Int64),
-                    ("worker", identity.Owner, ColumnKind.Text)
+                    ("worker", owner.Name, ColumnKind.Text)
                 ),
                 row => row.GetInt32(0),
                 cancellationToken

@@ -3,13 +3,12 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>What a step needs of its worker, where not every worker of its agent type is compatible.</summary>
-internal static class Needs
+internal static class WorkerNeeds
 {
     /// <summary>Returns what the agent lacks for a step that has not started; null if it is compatible.</summary>
-    public static Wait.CompatibleWorker? Of(StepOrder order, AgentRegistration agent) =>
-        order is CarryOutOrder { Contract: { } contract }
-        && !BodyContract.SpokenBy(agent.Contract).Contains(contract, StringComparer.Ordinal)
-            ? new Wait.CompatibleWorker(contract, null)
+    public static WakeKey.Worker? Of(StepOrder order, IClaimTaker agent) =>
+        order is CarryOutOrder { Contract: { } contract } && !agent.Contracts.Contains(contract, StringComparer.Ordinal)
+            ? new WakeKey.Worker(contract, null)
             : null;
 
     /// <summary>An expiry so distant that the claim never looks abandoned, so workers that do not know about needs skip it.</summary>
@@ -23,9 +22,9 @@ internal static class Needs
               AND (needs_definition IS NULL OR {sql.AnyOf("needs_definition", "@definitions" + suffix)})
             """;
 
-    public static StatementParameter[] Parameters(AgentRegistration agent, string suffix = "") =>
+    public static StatementParameter[] Parameters(IClaimTaker agent, string suffix = "") =>
         [
-            ("contracts" + suffix, BodyContract.SpokenBy(agent.Contract).ToArray(), ColumnKind.Text),
-            ("definitions" + suffix, new[] { agent.Definition }.Concat(agent.Options.ContinuesFrom).ToArray(), ColumnKind.Text),
+            ("contracts" + suffix, agent.Contracts.ToArray(), ColumnKind.Text),
+            ("definitions" + suffix, agent.Definitions.ToArray(), ColumnKind.Text),
         ];
 }

@@ -1,4 +1,4 @@
-namespace Coordination.Sagas.Claims;
+namespace Coordination.Workers;
 
 /// <summary>Caches a value for a few seconds. Concurrent callers share one read and one connection.</summary>
 internal sealed class Lately<T>(TimeProvider time, Func<CancellationToken, Task<T>> read) : IDisposable

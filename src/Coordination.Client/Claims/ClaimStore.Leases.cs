@@ -1,0 +1,174 @@
+using System.Data.Common;
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+// Finds claims that no worker is executing, takes them over, and renews the leases.
+internal sealed partial class ClaimStore
+{
+    /// <summary>Finds, in one statement, the agents that have claims waiting for a worker.</summary>
+    public async Task<IReadOnlyCollection<T>> AvailableAsync<T>(IReadOnlyList<T> agents, CancellationToken cancellationToken)
+        where T : IClaimTaker
+    {
+        // Ordered, so that the planner takes the index: it expects a third of the claims to be available.
+        var texts = agents.Select(
+            (_, i) =>
+                $"""
+                    SELECT {i} WHERE 1 = (SELECT 1 FROM {table} WHERE state = 'open' AND agent_type = @a{i} AND expires_at <= (SELECT {sql.Now}) ORDER BY expires_at LIMIT 1)
+                      OR 1 = (SELECT 1 FROM {table} WHERE state = 'open' AND agent_type = @a{i} AND {WorkerNeeds.Met(sql, $"{i}")} LIMIT 1)
+                    """
+        );
+        var parameters = agents.SelectMany(
+            (agent, i) => WorkerNeeds.Parameters(agent, $"{i}").Prepend(new StatementParameter($"a{i}", agent.Type, ColumnKind.Text))
+        );
+        return await units.QueryAsync(
+            new Statement(string.Join(" UNION ALL ", texts), [.. parameters]),
+            row => agents[row.GetInt32(0)],
+            cancellationToken
+        );
+    }
+
+    /// <summary>Counts the waiting claims that this agent can take, up to <paramref name="limit"/>.</summary>
+    public async Task<int> CountAvailableAsync(IClaimTaker agent, int limit, CancellationToken cancellationToken)
+    {
+        var rows = await units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT (SELECT count(*) FROM (SELECT 1 AS one FROM {table}
+                    WHERE state = 'open' AND agent_type = @agent AND expires_at <= (SELECT {sql.Now}) ORDER BY expires_at LIMIT @limit) AS available)
+                  + (SELECT count(*) FROM (SELECT 1 AS one FROM {table} WHERE state = 'open' AND agent_type = @agent AND {WorkerNeeds.Met(
+                    sql
+                )} LIMIT @limit) AS aside)
+                """,
+                [("agent", agent.Type, ColumnKind.Text), ("limit", limit, ColumnKind.Int32), .. WorkerNeeds.Parameters(agent)]
+            ),
+            row => row.GetInt64(0),
+            cancellationToken
+        );
+        return (int)rows[0];
+    }
+
+    /// <summary>
+    /// Takes over up to <paramref name="limit"/> waiting claims of one kind: expired claims that have lost an owner at least twice, other expired
+    /// claims, or claims that wait for a compatible worker such as this one.
+    /// </summary>
+    public async Task<IReadOnlyList<StepClaim>> TakeOverAsync(
+        IClaimTaker agent,
+        int limit,
+        Waiting which,
+        CancellationToken cancellationToken
+    )
+    {
+        var (alone, expired) = (which == Waiting.Suspect, $"expires_at <= (SELECT {sql.Now})");
+        var condition = which switch
+        {
+            Waiting.Suspect => $"{expired} AND owner IS NOT NULL AND crashes > 0",
+            Waiting.Aside => WorkerNeeds.Met(sql),
+            _ => $"{expired} AND (owner IS NULL OR crashes = 0)",
+        };
+        var askedAt = time.GetTimestamp();
+        await using var work = units.Create();
+        var claims = await work.QueryAsync(
+            new Statement(
+                $"""
+                WITH available AS MATERIALIZED (
+                  SELECT id, CASE WHEN owner IS NULL AND (epoch > 0 OR needs_contract IS NOT NULL) THEN expires_at END AS due_at
+                  FROM {table} WHERE state = 'open' AND agent_type = @agent AND {condition}
+                  ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
+                UPDATE {table} SET owner = @owner, epoch = epoch + 1, crashes = crashes + CASE WHEN owner IS NULL THEN 0 ELSE 1 END,
+                  expires_at = {sql.NowPlus("@ttl")}, claimed_at = {sql.Now}
+                WHERE id IN (SELECT id FROM available)
+                RETURNING id, epoch, message, envelope, crashes, cancel_requested, claimed_at, wakes, held_places,
+                  (SELECT due_at FROM available WHERE available.id = step_claim.id)
+                """,
+                [
+                    ("agent", agent.Type, ColumnKind.Text),
+                    ("limit", limit, ColumnKind.Int32),
+                    Owner,
+                    Ttl,
+                    .. which == Waiting.Aside ? WorkerNeeds.Parameters(agent) : [],
+                ]
+            ),
+            row => Read(row, askedAt) with { Alone = alone },
+            cancellationToken
+        );
+        await work.CommitAsync(cancellationToken);
+        return claims;
+    }
+
+    /// <summary>
+    /// Renews the leases of running attempts. A claim that is missing from the result is lost. Claims that a journal append has locked are renewed
+    /// one by one: a transaction that waits for one lock and holds no other cannot block others.
+    /// </summary>
+    public async Task<IReadOnlyList<RenewedClaim>> RenewAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellationToken)
+    {
+        var renewed = new List<RenewedClaim>(await RenewAsync([.. ids], sql.ForUpdateSkipLocked, cancellationToken));
+        foreach (var held in ids.Except(renewed.Select(claim => claim.Id)).ToList())
+        {
+            renewed.AddRange(await RenewAsync([held], sql.ForUpdate, cancellationToken));
+        }
+
+        return renewed;
+    }
+
+    private async Task<IReadOnlyList<RenewedClaim>> RenewAsync(Guid[] ids, string locking, CancellationToken cancellationToken)
+    {
+        await using var work = units.Create();
+        var renewed = await work.QueryAsync(
+            new Statement(
+                $"""
+                WITH ours AS MATERIALIZED (
+                  SELECT id FROM {table} WHERE {sql.AnyOf("id", "@ids")} AND state = 'open' AND owner = @owner {locking})
+                UPDATE {table} SET expires_at = {sql.NowPlus("@ttl")} WHERE id IN (SELECT id FROM ours)
+                RETURNING id, epoch, cancel_requested
+                """,
+                Owner,
+                Ttl,
+                ("ids", ids, ColumnKind.Uuid)
+            ),
+            row => new RenewedClaim(sql.ReadGuid(row, 0), row.GetInt64(1), row.GetBoolean(2)),
+            cancellationToken
+        );
+        await work.CommitAsync(cancellationToken);
+        return renewed;
+    }
+
+    /// <summary>Reads the current deadlines of runs.</summary>
+    public async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> DeadlinesAsync(Guid[] runs, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var rows = await units.QueryAsync(
+                new Statement(
+                    $"SELECT run_id, deadline_at FROM {sql.Table("run")} WHERE {sql.AnyOf("run_id", "@runs")}",
+                    ("runs", runs, ColumnKind.Uuid)
+                ),
+                row => (RunId: sql.ReadGuid(row, 0), At: sql.ReadTime(row, 1)),
+                cancellationToken
+            );
+            return rows.ToDictionary(row => row.RunId, row => row.At);
+        }
+        catch (DbException error) when (sql.IsMissingTable(error))
+        {
+            return new Dictionary<Guid, DateTimeOffset>(0);
+        }
+    }
+
+    private StepClaim Read(DbDataReader row, long askedAt) =>
+        new()
+        {
+            Id = sql.ReadGuid(row, 0),
+            Epoch = row.GetInt64(1),
+            Order = StoredOrder.Read(row.GetFieldValue<byte[]>(2)),
+            Envelope = JsonSerializer.Deserialize<Envelope>(row.GetString(3), StoredOrder.Json)!,
+            Crashes = row.GetInt32(4),
+            CancelRequested = row.GetBoolean(5),
+            ClaimedAt = sql.ReadTime(row, 6),
+            Wakes = row.GetInt32(7),
+            HeldPlaces = row.IsDBNull(8) ? "" : row.GetString(8),
+            DueAt = row.IsDBNull(9) ? null : sql.ReadTime(row, 9),
+            AskedAt = askedAt,
+        };
+}

@@ -1,0 +1,52 @@
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Names the event that resumes a suspended step. A wake-up only makes the claim due: the step replays, checks its condition again, and is suspended again if it
+/// must still wait. Each key says why its wake-up cannot miss a suspension that commits at the same moment.
+/// </summary>
+internal abstract record WakeKey
+{
+    private WakeKey() { }
+
+    /// <summary>
+    /// Wakes one step, whatever it waits for. The wake-up is counted in the claim even while a worker owns it, and the suspension compares that count under the same
+    /// row lock. The waker must know the step from a record that was committed before the step checked its condition, or together with that check.
+    /// </summary>
+    internal sealed record Step(Guid RunId, string StepId) : WakeKey;
+
+    /// <summary>The end of the stops on a scope. The suspension checks the stops itself, and workers repeat the wake-up for a while after a stop has ended.</summary>
+    /// <param name="Scope">The scope; null wakes the steps of all scopes on which no stop is in force.</param>
+    internal sealed record Stop(string? Scope) : WakeKey;
+
+    /// <summary>A worker with this contract and definition. Such a worker finds the claim at its next poll, so it needs no wake-up.</summary>
+    internal sealed record Worker(string? Contract, string? Definition) : WakeKey;
+
+    /// <summary>Builds the statement that wakes at most <paramref name="limit"/> steps that wait for this key.</summary>
+    public Statement Wake(SqlDialect sql, int limit = 1) =>
+        this switch
+        {
+            Step step => new(
+                $"""
+                UPDATE {sql.Table(
+                    "step_claim"
+                )} SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
+                WHERE run_id = @run AND step_id = @step AND state = 'open' AND (owner IS NOT NULL OR (needs_contract IS NULL AND needs_definition IS NULL))
+                """,
+                ("run", step.RunId, ColumnKind.Uuid),
+                ("step", step.StepId, ColumnKind.Text)
+            ),
+            Stop { Scope: null } => new(
+                $"""
+                UPDATE {sql.Table("step_claim")} SET held = FALSE, expires_at = {sql.Now} WHERE id IN (SELECT id FROM {sql.Table(
+                    "step_claim"
+                )} AS c
+                  WHERE state = 'open' AND owner IS NULL AND held AND {StopStore.None(sql, "c.held_places")}
+                  ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
+                """,
+                ("limit", limit, ColumnKind.Int32)
+            ),
+            _ => throw new InvalidOperationException($"{this} has no wake-up of its own."),
+        };
+}

@@ -1,0 +1,42 @@
+namespace Coordination.Contracts.V1;
+
+/// <summary>Why an attempt is suspended.</summary>
+public sealed record StepWait
+{
+    /// <summary>The largest duration in a report, 400 days in milliseconds.</summary>
+    public const long MaxMs = 400L * 24 * 60 * 60 * 1_000;
+
+    /// <summary>One of <see cref="WaitReason"/>, up to 32 characters. A host shows any other as <c>suspended</c>.</summary>
+    public required string Reason { get; init; }
+
+    /// <summary>Completes "The step waits for", in up to 500 characters.</summary>
+    public required string For { get; init; }
+
+    /// <summary>Milliseconds until the wait ends by itself; absent when unknown.</summary>
+    public long? RemainingMs { get; init; }
+
+    /// <summary>Milliseconds that the worker spent on the attempt since it started or last resumed it.</summary>
+    public required long WorkedMs { get; init; }
+}
+
+/// <summary>The reasons for which a worker suspends an attempt.</summary>
+public static class WaitReason
+{
+    /// <summary>A call may be retried only later.</summary>
+    public const string Backoff = "backoff";
+
+    /// <summary>A child run has not ended.</summary>
+    public const string ChildRuns = "child-runs";
+
+    /// <summary>An operator's stop covers the next call.</summary>
+    public const string Paused = "paused";
+
+    /// <summary>The step needs another contract or definition than this worker has.</summary>
+    public const string NoCompatibleWorker = "no-compatible-worker";
+
+    /// <summary>Any other reason.</summary>
+    public const string Other = "suspended";
+
+    /// <summary>All reasons that this release knows.</summary>
+    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Other];
+}

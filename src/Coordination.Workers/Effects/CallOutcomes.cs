@@ -1,0 +1,138 @@
+using Coordination.Contracts;
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+/// <summary>Records how a call ended: with a result, with an error, or by a suspension inside it.</summary>
+internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
+{
+    public async Task SucceededAsync<T>(PlannedCall call, T result, CallNotes<T>? notes, TimeSpan took)
+    {
+        var intent = call.Intent;
+        Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
+        var status = intent.Tool.VerifiedWithin is null ? EffectStatus.Succeeded : EffectStatus.Accepted;
+        await RecordAsync(call, EffectResult.Keep(journal.Outcome(intent, status), result, notes), took);
+        settings.Metrics.ModelAnswered(call.Outcome!);
+        if (call.Number > 1)
+        {
+            settings.Logger.EffectDegraded(intent.Tool.Id, intent.ScopeText, call.Number);
+        }
+
+        settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
+        Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoRecorded : Failpoints.EffectRecorded);
+    }
+
+    private async Task RecordAsync(PlannedCall call, JournalRecord outcome, TimeSpan took)
+    {
+        outcome = outcome with { DurationMs = (long)took.TotalMilliseconds };
+        await ledger.SettleAsync(call.Intent, outcome);
+        call.Outcome = outcome;
+    }
+
+    /// <summary>
+    /// Records a call that a suspension has ended as not done, if it cannot have acted. Otherwise the call stays open, as after a crash, and its class
+    /// decides what happens when the step resumes.
+    /// </summary>
+    public async Task SuspendedAsync(EffectIntent intent, EffectScope scope, Exception signal, bool escaped)
+    {
+        // An author who asks a person or awaits a wait inside a call knows that it runs again. A stop or an effect in doubt can suspend any nested call.
+        var isAuthorsWait = signal is SuspendSignal { Wait.IsAwaited: true } or InputRequiredException { IsFromAgent: true };
+        var hasNotActed = escaped && isAuthorsWait && !scope.HasWritten && !ledger.Find(intent.Key)!.MayHaveHappened;
+        if (intent.IsKept ? hasNotActed : intent.IsAnnounced)
+        {
+            var outcome = journal.Outcome(intent, EffectStatus.NotDone) with { Detail = "The step was suspended inside the call." };
+            await ledger.SettleAsync(intent, outcome);
+        }
+    }
+
+    public async Task FailedAsync(PlannedCall call, Exception error, EffectScope scope, TimeSpan took, CancellationToken cancellationToken)
+    {
+        journal.ThrowIfLost();
+        var intent = call.Intent;
+        var verdict = CallErrors.Read(error, scope.RetryAfter, scope.Status, intent.Tool.Class == EffectClass.Keyed);
+        var state = ledger.Find(intent.Key)!;
+        if (InterruptedBy(intent, cancellationToken) is { } token)
+        {
+            var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
+            var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
+            var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
+            await RecordAsync(call, outcome, took);
+            throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
+        }
+
+        if (error is EffectFailure nested)
+        {
+            // It becomes this call's failure, and a replay will not reach the nested call.
+            failures.Handled(nested);
+        }
+
+        // A read that fails fast counts every refusal as a failure, even one with Retry-After.
+        var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
+        var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
+        if (status == EffectStatus.Unknown)
+        {
+            failures.MayHaveActed();
+        }
+
+        var delay = DelayAfter(intent.Tool, state.Failures + 1, call.Number, verdict.RetryAfter);
+        var again =
+            status is EffectStatus.Retryable or EffectStatus.NotDone
+            || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
+        await RecordAsync(
+            call,
+            journal.Outcome(intent, status, verdict) with
+            {
+                RetryAt =
+                    again || (status == EffectStatus.Unknown && intent.Tool.Class == EffectClass.Probed)
+                        ? Exactly(journal.Now + delay)
+                        : null,
+            },
+            took
+        );
+        settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
+        if (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(
+                "The attempt was stopped during the effect. The call's outcome is recorded.",
+                error,
+                cancellationToken
+            );
+        }
+
+        if (again)
+        {
+            settings.Logger.EffectRetried(
+                error,
+                intent.Tool.Id,
+                intent.ScopeText,
+                call.Number,
+                verdict.Code,
+                verdict.Detail,
+                delay.TotalMilliseconds
+            );
+        }
+        else
+        {
+            settings.Logger.EffectFailed(error, intent.Tool.Id, intent.ScopeText, call.Number, verdict.Code, verdict.Detail);
+        }
+    }
+
+    /// <summary>Returns the local token that interrupted the call. The attempt's timeout does not count: it means that the target was too slow.</summary>
+    private CancellationToken? InterruptedBy(EffectIntent intent, CancellationToken stop) =>
+        settings.StopCause() == StopCause.TimedOut ? null
+        : stop.IsCancellationRequested ? stop
+        : intent.Cancellation.IsCancellationRequested ? intent.Cancellation
+        : null;
+
+    private TimeSpan DelayAfter(EffectTool tool, int failed, int calls, TimeSpan? retryAfter)
+    {
+        var plan = (settings.Order as CarryOutOrder)?.Retry;
+        var isBeforeLast =
+            failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Order.Compensating && !tool.FailsFast;
+        return RetryDelays.After(retryAfter is null ? failed : calls, retryAfter, settings.Jitter(), plan)
+            + (isBeforeLast ? RetryDelays.BeforeLast(settings.OutageAllowance, settings.Jitter()) : TimeSpan.Zero);
+    }
+
+    // The database stores microseconds; a finer time would not be the same when it is read again.
+    private static DateTimeOffset Exactly(DateTimeOffset at) => at.AddTicks(-(at.Ticks % TimeSpan.TicksPerMicrosecond));
+}
