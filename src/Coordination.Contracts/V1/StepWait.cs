@@ -34,9 +34,12 @@ public static class WaitReason
     /// <summary>The step needs another contract or definition than this worker has.</summary>
     public const string NoCompatibleWorker = "no-compatible-worker";
 
+    /// <summary>The agent sleeps.</summary>
+    public const string Sleep = "sleep";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
-    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Other];
+    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Other];
 }

@@ -88,6 +88,13 @@ internal sealed class EffectSession
     /// <inheritdoc cref="StepRest.After"/>
     public Wait.Backoff? BackoffAfter(Exception error, AgentOptions options) => StepRest.After(error, options, settings, journal.Now);
 
+    public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
+        SuspendableAsync(async () =>
+        {
+            await new Sleeps(journal, Suspension, settings.Time).UntilAsync(end, settings.Stop, cancellationToken);
+            return end;
+        });
+
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
         EffectIntent.Of(tool.Under(settings.Order), args, settings.Tenant, settings.Order.RunId, StepOfKeys, decision);
 

@@ -10,11 +10,14 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
     /// <summary>Returns the stop that pauses the call; null if the call may start.</summary>
     public Func<EffectIntent, FleetStop?> Holding { get; set; } = _ => null;
 
+    /// <summary>How far sleeps have moved this journal's clock ahead.</summary>
+    public TimeSpan Skipped { get; set; }
+
     public DateTimeOffset Now
     {
         get
         {
-            var now = time.GetUtcNow();
+            var now = time.GetUtcNow() + Skipped;
             return now.AddTicks(-(now.Ticks % TimeSpan.TicksPerMicrosecond));
         }
     }

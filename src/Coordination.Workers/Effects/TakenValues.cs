@@ -12,6 +12,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     private const string Time = "now";
     private const string Id = "id";
     private const string Number = "random";
+    private const string SleepEnd = "sleep";
     private const string After = "after:";
     private const string AtStart = After + "start";
 
@@ -22,9 +23,13 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     /// <summary>The recorded values that this attempt has not taken yet, oldest first. Those of an earlier release have no sequence.</summary>
     private readonly LinkedList<(string Kind, string? Sequence, string Value)> earlier = [];
 
-    public DateTimeOffset Now() =>
+    public DateTimeOffset Now() => TimeAfter(Time, TimeSpan.Zero);
+
+    public DateTimeOffset EndOfSleep(TimeSpan duration) => TimeAfter(SleepEnd, duration);
+
+    private DateTimeOffset TimeAfter(string kind, TimeSpan delay) =>
         DateTimeOffset.Parse(
-            Take(Time, () => journal.Now.ToString("O", CultureInfo.InvariantCulture)),
+            Take(kind, () => (journal.Now + delay).ToString("O", CultureInfo.InvariantCulture)),
             CultureInfo.InvariantCulture,
             DateTimeStyles.RoundtripKind
         );
@@ -52,7 +57,9 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     {
         lock (gate)
         {
-            foreach (var record in records.Where(r => r is { Kind: JournalKind.Decision, Key: null, Tool: Time or Id or Number }))
+            foreach (
+                var record in records.Where(r => r is { Kind: JournalKind.Decision, Key: null, Tool: Time or Id or Number or SleepEnd })
+            )
             {
                 earlier.AddLast((record.Tool!, record.ArgsHash, record.Detail ?? ""));
             }

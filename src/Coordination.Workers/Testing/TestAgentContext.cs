@@ -16,6 +16,7 @@ public sealed class TestAgentContext : AgentContext
     private readonly List<(int? Percent, string? Note)> progress = [];
     private readonly Dictionary<string, RunPlan> called = new(StringComparer.Ordinal);
     private readonly List<string> held = [];
+    private readonly List<DateTimeOffset> sleeping = [];
     private readonly MemoryJournal journal;
     private readonly Lazy<EffectSession> session;
 
@@ -149,6 +150,48 @@ public sealed class TestAgentContext : AgentContext
 
         Suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
+    }
+
+    /// <summary>The time that sleeps have skipped in this attempt and the earlier ones, in whole seconds. A sleep does not wait in a test: it advances <see cref="AgentContext.Now"/>.</summary>
+    public TimeSpan Slept => journal.Skipped;
+
+    private protected override async Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken)
+    {
+        lock (sleeping)
+        {
+            sleeping.Add(end);
+        }
+
+        try
+        {
+            // Parallel branches start their own sleeps meanwhile, and the earliest ends first.
+            do
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellationToken);
+            } while (!TrySkipTo(end));
+        }
+        finally
+        {
+            lock (sleeping)
+            {
+                sleeping.Remove(end);
+            }
+        }
+    }
+
+    private bool TrySkipTo(DateTimeOffset end)
+    {
+        lock (sleeping)
+        {
+            var isNext = sleeping.Min() == end;
+            if (isNext && end - journal.Now is { Ticks: > 0 } left)
+            {
+                // Rounding up hides the moments that the test itself has taken since the sleep began.
+                journal.Skipped += TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds));
+            }
+
+            return isNext;
+        }
     }
 
     private static RunInfo Refused =>
