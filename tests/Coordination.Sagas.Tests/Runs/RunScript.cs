@@ -21,7 +21,7 @@ internal sealed class RunScript
 
     public SubmitRun Submission { get; }
     public RunState State { get; private set; }
-    public DateTimeOffset Now { get; private set; } = DateTimeOffset.UnixEpoch;
+    public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
     public double Jitter { get; set; }
     public Dictionary<RunTimer, DateTimeOffset> Timers { get; } = [];
     public List<RunAction> All { get; } = [];

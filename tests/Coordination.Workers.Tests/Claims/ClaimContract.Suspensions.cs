@@ -60,6 +60,31 @@ public abstract partial class ClaimContract
         (await claims.AvailableAsync([node.Agent], Token)).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_wake_up_that_comes_before_the_suspension_commits_is_not_lost(bool hasWaitedForWorker)
+    {
+        var node = await NodeAsync("a");
+        var (order, claims) = (WorkerNode.Order("one"), node.Get<ClaimStore>());
+        node.Script.Execute = async (_, _, _) =>
+        {
+            if (hasWaitedForWorker && node.Script.Calls.Count == 1)
+                throw new SuspendSignal(new Wait.CompatibleWorker(null, node.Agent.Definition));
+            await claims.WakeAsync(new WakeKey.Step(order.RunId, order.StepId), 1, Token);
+            throw SuspendSignal.ForChildRun("child");
+        };
+        await node.DeliverAsync(order);
+        if (hasWaitedForWorker)
+            await Until(() => node.Get<ClaimRecovery>().RecoverOnceAsync(node.Agent, Token), "the step to be resumed");
+        await Until(
+            async () => await node.ClaimAsync(order.RunId) is { Owner: null } claim && claim.Epoch == (hasWaitedForWorker ? 2 : 1),
+            "the step to be suspended"
+        );
+
+        (await claims.AvailableAsync([node.Agent], Token)).ShouldHaveSingleItem();
+    }
+
     private static async Task<FleetStop> StoppedAsync(WorkerNode node, string place)
     {
         var id = Guid.NewGuid();
