@@ -26,13 +26,20 @@ internal static class PostgresStores
         string? database = null,
         bool migrate = true,
         Action<PostgresStoreOptions>? configure = null,
-        TimeProvider? clock = null
+        TimeProvider? clock = null,
+        IEarlyHandOver? early = null
     )
     {
         var isPrepared = database is null && migrate;
         var connection = database ?? (isPrepared ? await CopyAsync() : await NewDatabaseAsync());
         return await StoreFixture.StartAsync(
             services =>
+            {
+                if (early is not null)
+                {
+                    services.AddSingleton(early);
+                }
+
                 services
                     .AddSingleton(clock ?? TimeProvider.System)
                     .AddPostgresStore(options =>
@@ -40,7 +47,8 @@ internal static class PostgresStores
                         options.ConnectionString = connection;
                         options.Grace = grace ?? TimeSpan.FromSeconds(20);
                         configure?.Invoke(options);
-                    }),
+                    });
+            },
             migrate && !isPrepared
         );
     }
