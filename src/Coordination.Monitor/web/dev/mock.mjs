@@ -75,7 +75,12 @@ const fields = [
   ['cost', 'Cost in dollars', 'cost>2', null],
   ['started', 'When it began', 'started:>-2h', null],
   ['id', 'How its id begins or ends', 'id:9a43de', null],
-  ['waits', 'What it waits for', 'waits:person', ['person', 'ballot']],
+  [
+    'waits',
+    'What it waits for',
+    'waits:person',
+    ['person', 'ballot', 'paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget'],
+  ],
   ['duration', 'How long it took', 'duration:>30s', null],
 ].map(([name, description, example, values]) => ({ name, description, example, values }))
 const parse = q =>
@@ -109,6 +114,7 @@ const matches = (run, clause) => {
     )
   if (clause.field === 'id') return any(v => run.runId.startsWith(v) || run.runId.endsWith(v))
   if (clause.field === 'stuck') return run.stuck !== null
+  if (clause.field === 'waits') return any(v => run.waitKind === v)
   if (clause.field === 'agent') return any(v => run.agents.includes(v))
   if (clause.field === 'cost')
     return clause.operator.startsWith('>')

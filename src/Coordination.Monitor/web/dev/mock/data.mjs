@@ -32,6 +32,12 @@ const waits = {
   retry: 'retry 2 of 5: provider answered 429',
   undo: 'undo of draft',
   'earlier-steps': 'plan, retrieve',
+  paused: 'the end of a stop by ana@example.com: provider incident',
+  sleep: 'the end of its sleep',
+  backoff: 'the end of a backoff: the provider answered 429',
+  'child-runs': "run 'child'",
+  'no-compatible-worker': 'a worker of version coder.2026-11',
+  budget: 'the next period of the budget',
 }
 const failures = [
   'The provider answered 500 three times in a row',
@@ -98,6 +104,7 @@ export const ids = {
   voting: '01990000-0000-7000-8000-00000000b001',
   stuck: '01990000-0000-7000-8000-00000000e001',
   wide: '01990000-0000-7000-8000-00000000d001',
+  paused: '01990000-0000-7000-8000-00000000a001',
   openBallot: '01990000-0000-7000-8000-0000000ba001',
   decidedBallot: '01990000-0000-7000-8000-0000000ba002',
   sealedBallot: '01990000-0000-7000-8000-0000000ba003',
@@ -180,7 +187,21 @@ export const makeRuns = count => [
     waitKind: 'person',
     waitsFor: 'someone to say whether the mail was sent',
   }),
-  ...Array.from({ length: count - 5 }, (_, index) => makeRun(index + 5)),
+  makeRun(5, {
+    runId: ids.paused,
+    name: 'release-notes',
+    status: 'running',
+    reason: null,
+    startedAt: ago(90),
+    endedAt: null,
+    failedStep: null,
+    failedDetail: null,
+    currentStep: 'draft',
+    waitKind: 'paused',
+    waitsFor: waits.paused,
+    stuck: null,
+  }),
+  ...Array.from({ length: count - 6 }, (_, index) => makeRun(index + 6)),
 ]
 
 export const voters = [

@@ -347,6 +347,7 @@ export const agents = agentTypes.map((agentType, i) => ({
   compensates: i % 2 === 0,
   waiting: agentType === 'tester' ? 7 : i,
   working: 3,
+  suspended: agentType === 'coder' ? 12 : 0,
   oldestWaitAt: agentType === 'tester' ? ago(1400) : i ? ago(12) : null,
   lastSeenAt: ago(agentType === 'tester' ? 1400 : 2),
   takers: null,

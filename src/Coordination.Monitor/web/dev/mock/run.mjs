@@ -68,6 +68,18 @@ export const stepsOf = run => {
       ),
       step(242, 'publish', 'deployer', 'pending', ['write'], null, null, { pivot: true }),
     ]
+  if (run.runId === ids.paused)
+    return [
+      step(0, 'draft', 'coder', 'dispatched', [], t(0), null, {
+        waitKind: run.waitKind,
+        waitingOn: run.waitsFor,
+        tookMs: 24_000,
+        since: null,
+        workedMs: 24_000,
+        waitedMs: 4_000,
+        suspendedMs: 32_000,
+      }),
+    ]
   const failed = run.runId === ids.failed || run.status === 'failed'
   const voting = run.runId === ids.voting
   const stuck = run.stuck !== null
@@ -168,6 +180,24 @@ export const timelineOf = run => {
         ),
       ),
     }
+  if (run.runId === ids.paused)
+    return {
+      from: run.startedAt,
+      to: now(),
+      now: now(),
+      ended: false,
+      lanes: [
+        lane('draft', 'coder', 'dispatched', [
+          bar('work', 0, 8, 'done', 2),
+          bar('suspended', 8, 24, 'done', 3, { attempt: 1, reason: 'child-runs', detail: "run 'child'" }),
+          bar('queue', 24, 28, 'done', 4, { attempt: 1 }),
+          bar('work', 28, 36, 'done', 4),
+          bar('suspended', 36, 52, 'done', 5, { attempt: 1, reason: 'backoff', detail: `the end of a backoff: ${nasty}` }),
+          bar('work', 52, 60, 'done', 6),
+          bar('suspended', 60, null, 'open', 7, { attempt: 1, reason: run.waitKind, detail: run.waitsFor }),
+        ]),
+      ],
+    }
   const voting = run.runId === ids.voting
   return {
     from: run.startedAt,
@@ -224,8 +254,8 @@ const eventNames = [
   'step-dispatched',
   'step-completed',
   'step-dispatched',
-  'step-retried',
-  'step-dispatched',
+  'step-suspended',
+  'step-resumed',
   'step-completed',
   'step-dispatched',
   'step-completed',
@@ -243,6 +273,11 @@ const eventNames = [
   'step-compensated',
   'run-failed',
 ]
+const eventDetails = {
+  'step-suspended': { reason: 'backoff', for: 'the end of a backoff: the provider answered 429', remainingMs: '8000', workedMs: '2700' },
+  'step-resumed': { reason: 'backoff', suspendedMs: '8000' },
+  'step-failed': { reason: 'ballot-rejected', detail: nasty },
+}
 const messages = new Map()
 const messageId = (run, seq) => {
   const key = `${run.runId}${seq}`
@@ -280,7 +315,7 @@ export const eventsOf = run =>
             'draft',
           ][Math.min(19, i - 1)],
     attempt: 1,
-    detail: i === 16 ? { reason: 'ballot-rejected', detail: nasty } : { worker: 'coder-3' },
+    detail: eventDetails[event] ?? { worker: 'coder-3' },
     messageId: messageId(run, i + 1),
     causationId: i ? messageId(run, i) : null,
   }))

@@ -7,6 +7,7 @@ import { agentCharts } from '../figures/parts'
 import { useParsed } from '../runs/QueryBar'
 import { fieldFor, printClause } from '../runs/queryText'
 import { agentChoices, toolChoices } from '../stops/choices'
+import { stopOf, useStops } from '../stops/inForce'
 import { StopButton } from '../stops/StopButton'
 import { Chip, Tag } from '../ui/Chip'
 import { count, plural, shortBuild, shortId } from '../ui/format'
@@ -16,7 +17,7 @@ import { Table } from '../ui/Table'
 import { Ago } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
-import { agentMark } from './AgentsPage'
+import { agentMark, PausedBy } from './AgentsPage'
 
 export const AgentPage = ({ params }: { params: Record<string, string | undefined> }) => {
   const type = decodeURIComponent(params.type ?? '')
@@ -24,6 +25,8 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
   const left = useApi<LeftSteps>('agents', `/agents/${encodeURIComponent(type)}/left`).data
   const parsed = useParsed('')
   const agent = query.data?.rows.find(row => row.agentType === type)
+  const stops = useStops()
+  const stop = agent && stopOf(agent, stops)
   const clause = (wanted: 'agent' | 'name', value: string): string =>
     printClause({ field: fieldFor(wanted, parsed.data?.fields), operator: ':', values: [value], negated: false })
   const its = clause('agent', type)
@@ -37,7 +40,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
       note={
         agent && (
           <>
-            <Chip mark={agentMark(agent)} />
+            <Chip mark={agentMark(agent, stop)} />
             {agent.skew && <Tag tone="warn">version skew</Tag>}
           </>
         )
@@ -57,6 +60,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
             </Empty>
           ) : (
             <div className="stack" style={{ gap: 24 }} data-page-copy={type}>
+              <PausedBy stop={stop} />
               {agent.purpose && (
                 <p>
                   <Untrusted text={agent.purpose} />
@@ -69,6 +73,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                   ['Workers online', agent.alive],
                   ['Running steps', agent.working],
                   ['Queued steps', agent.waiting],
+                  ['Suspended steps', agent.suspended],
                   ['Oldest wait', agent.oldestWaitAt ? <Ago at={agent.oldestWaitAt} /> : agent.waiting > 0 ? 'unknown' : '–'],
                   ['Can compensate', agent.compensates ? 'yes' : 'no'],
                   ['Contracts', <Untrusted text={agent.contracts.join(', ')} />],

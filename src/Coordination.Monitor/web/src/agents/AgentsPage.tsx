@@ -1,14 +1,16 @@
 import { useDeferredValue } from 'react'
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
-import type { AgentFigureList, AgentList, AgentTypeView, FigurePoint } from '../api/types'
+import type { AgentFigureList, AgentList, AgentTypeView, FigurePoint, FleetStop } from '../api/types'
 import { SpanChoice, useSpan } from '../figures/spans'
 import { Trend } from '../figures/Trend'
 import { agentChoices, workChoices } from '../stops/choices'
+import { stopOf, useStops } from '../stops/inForce'
 import { StopButton } from '../stops/StopButton'
 import { Chip, Tag, type Mark } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { cost, count, duration, plural, shortBuild } from '../ui/format'
+import { suspensionMarks } from '../ui/marks'
 import { Page } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { Table } from '../ui/Table'
@@ -19,12 +21,21 @@ import { Empty, View } from '../ui/View'
 
 /** What takes nothing from its queue is gone, though it was heard of a minute ago. */
 export const isAway = (agent: AgentTypeView): boolean => agent.alive === 0 || agent.takers === 0
-export const agentMark = (agent: AgentTypeView): Mark =>
+export const agentMark = (agent: AgentTypeView, stop: FleetStop | undefined): Mark =>
   !isAway(agent)
-    ? { tone: 'ok', icon: 'check', word: 'Online' }
+    ? stop
+      ? suspensionMarks.paused
+      : { tone: 'ok', icon: 'check', word: 'Online' }
     : agent.waiting > 0
       ? { tone: 'bad', icon: 'warn', word: 'No worker' }
       : { tone: 'idle', icon: 'dash', word: 'Offline' }
+
+export const PausedBy = ({ stop }: { stop: FleetStop | undefined }) =>
+  stop && (
+    <div className="muted" style={{ contain: 'inline-size' }}>
+      <Untrusted text={`Paused by ${stop.setBy}${stop.note ? `: ${stop.note}` : ''}`} line />
+    </div>
+  )
 
 const time = (ms: number | null | undefined): string => (ms === null || ms === undefined ? '–' : duration(ms))
 /** For a narrow window, where the names of columns are not seen. */
@@ -39,6 +50,7 @@ const orders = [
 
 export const AgentsPage = (_: { params: Record<string, string | undefined> }) => {
   const query = useApi<AgentList>('agents', '/agents')
+  const stops = useStops()
   const [find, setFind] = useParam('find')
   const wanted = useDeferredValue(find.toLowerCase())
   const [params, set] = useParams()
@@ -116,7 +128,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                   dense
                   tone={row => (isAway(row) && row.waiting > 0 ? 'bad' : row.skew ? 'warn' : undefined)}
                   columns={[
-                    { key: 'state', head: 'State', cell: row => <Chip mark={agentMark(row)} /> },
+                    { key: 'state', head: 'State', cell: row => <Chip mark={agentMark(row, stopOf(row, stops))} /> },
                     {
                       key: 'type',
                       head: 'Type',
@@ -135,6 +147,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                               </Tag>
                             </>
                           )}
+                          <PausedBy stop={stopOf(row, stops)} />
                         </>
                       ),
                     },
@@ -167,10 +180,18 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     {
                       key: 'waiting',
                       head: 'Queued',
-                      hint: 'Steps that no worker is running yet',
+                      hint: 'Steps that wait for a free worker',
                       align: 'end',
                       by: row => row.waiting,
                       cell: row => row.waiting || '–',
+                    },
+                    {
+                      key: 'suspended',
+                      head: 'Suspended',
+                      hint: 'Steps that wait for something other than a free worker, such as a stop, a backoff or child runs',
+                      align: 'end',
+                      by: row => row.suspended,
+                      cell: row => row.suspended || '–',
                     },
                     {
                       key: 'oldest',
@@ -208,7 +229,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                     {
                       key: 'waited',
                       head: 'Queue p95',
-                      hint: 'The estimated 95th percentile of the time before an attempt ran',
+                      hint: 'The estimated 95th percentile of the time that an attempt waited for a free worker',
                       align: 'end',
                       nowrap: true,
                       by: row => total(row)?.waitedP95Ms ?? null,

@@ -89,7 +89,12 @@ export interface TypicalDuration {
   medianMs: number
   p95Ms: number
 }
-export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earlier-steps'
+export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earlier-steps' | SuspensionReason
+/**
+ * A suspended step keeps the status `dispatched` or `compensating`. A worker writes the text of what it waits for.
+ * A newer server may send other reasons.
+ */
+export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget'
 
 // GET /decisions   what waits for a person's word, the most urgent first
 export interface OpenDecisions {
@@ -315,8 +320,9 @@ export interface StepView {
   since: Time | null
   undoTookMs: number
   undoSince: Time | null
-  /** On its way to a worker and back, and with the worker; null where that is not known. */ waitedMs?: number | null
+  /** Queue time and run time; null where that is not known. */ waitedMs?: number | null
   workedMs?: number | null
+  /** The total of its finished suspensions. */ suspendedMs?: number | null
   /** Who answered its last question. */ answeredBy: string | null
   answeredAt: Time | null
 }
@@ -361,7 +367,8 @@ export interface TimelineLane {
   since: Time | null
 }
 export interface TimelineBar {
-  /** Queue: sent, and no worker had begun. */ kind: 'queue' | 'work' | 'retry-wait' | 'question' | 'ballot' | 'undo'
+  /** Queue: sent, and no worker had begun. */ kind: 'queue' | 'work' | 'suspended' | 'retry-wait' | 'question' | 'ballot' | 'undo'
+  /** Of a suspended bar, whose `detail` says what the step waits for. */ reason?: SuspensionReason | null
   from: Time
   to: Time | null
   attempt: number | null
@@ -817,8 +824,9 @@ export interface AgentTypeView {
   /** Instances of it run different builds or know different contracts. */ skew: boolean
   contracts: string[]
   compensates: boolean
-  waiting: number
+  /** Queued steps. */ waiting: number
   working: number
+  suspended: number
   oldestWaitAt: Time | null
   lastSeenAt: Time | null
   /** Who takes from its queue at the broker; null where that is not known. */ takers: number | null

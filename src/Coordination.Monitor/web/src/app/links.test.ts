@@ -18,6 +18,8 @@ import type {
   Timeline,
 } from '../api/types'
 import { still } from '../api/queries'
+import { AgentPage } from '../agents/AgentPage'
+import { AgentsPage } from '../agents/AgentsPage'
 import { AuditTable } from '../audit/AuditTable'
 import { EffectsPage } from '../effects/EffectsPage'
 import { OperationPage } from '../operations/OperationPage'
@@ -536,5 +538,135 @@ describe('other lists', () => {
     } as unknown as Operation
     const text = html(createElement(OperationPage, { params: { id: 'o' } }), [['operation:o', '/operations/o', chosen]])
     expect([text.includes('name:refund'), text.includes('null')]).toEqual([true, false])
+  })
+})
+
+const textOf = (markup: string): string => markup.replaceAll(/<[^>]*>/g, ' ').replaceAll(/ +/g, ' ')
+const after = (seconds: number): string => new Date(Date.parse(time) + seconds * 1_000).toISOString()
+
+describe('a suspended run', () => {
+  const stop = 'the end of a stop by ana: provider incident'
+  const page = (more: Partial<RunSummary>) =>
+    html(createElement(RunPage, { params: { id: runId } }), [[`run:${runId}`, `/runs/${runId}`, detail(more)]])
+  const ofStep = (more: Partial<StepView>) =>
+    onRun(createElement(StepDetail, { step: step({ status: 'dispatched', ballotId: null, undoneBy: null, ...more }) }), '', null)
+
+  it('names its suspension in the list, also while it compensates', () => {
+    const kinds = ['paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget', 'lock', 'constructor']
+    expect(kinds.map(waitKind => textOf(cell('state', { waitKind } as RunSummary)).trim())).toEqual([
+      'Paused',
+      'Sleeping',
+      'Backoff',
+      'Waiting for child runs',
+      'No compatible worker',
+      'Over budget',
+      'Suspended',
+      'Suspended',
+    ])
+    expect(cell('state', { status: 'compensating', waitKind: 'paused', waitsFor: stop })).toMatch(/provider incident.*Paused/)
+  })
+  it('says who paused it and why, without a countdown to its deadline', () => {
+    const text = textOf(page({ waitKind: 'paused', waitsFor: stop, waitEndsAt: time }))
+    expect(text).toContain('Paused')
+    expect(text).toContain(`Waiting for ${stop} Started`)
+  })
+  it('says when its sleep ends', () =>
+    expect(textOf(page({ waitKind: 'sleep', waitsFor: 'the end of its sleep', waitEndsAt: time }))).toMatch(/Sleeping until 202\d-/))
+  it('never makes a link of what a worker wrote', () => {
+    const wait = { waitKind: 'backoff', waitsFor: 'agent smith', waitingOn: 'agent smith' } as const
+    const steps = [{ stepId: 'vote', status: 'dispatched', attempt: 1, undoAttempts: 0, reason: null, waitingOn: 'agent smith' }]
+    const state = { status: 'running', reason: null, steps }
+    const changes = [{ path: 'steps.vote.waitingOn', before: null, after: 'agent smith' }]
+    const history = onRun(createElement(StateTab), 'state?seq=1', {
+      seq: 1,
+      at: time,
+      event: 'step-suspended',
+      before: state,
+      after: state,
+      changes,
+    })
+    for (const markup of [cell('now', wait), page(wait), ofStep(wait), history]) {
+      expect(markup).toContain('agent smith')
+      expect(linksOf(markup)).not.toContain('/agents/smith')
+    }
+  })
+  it('separates the run time, queue time and suspended time of a step', () =>
+    expect(textOf(ofStep({ waitKind: 'paused', workedMs: 1_000, waitedMs: 2_000, suspendedMs: 3_000 }))).toMatch(
+      /Paused .*Run time 1.0 s Queue time 2.0 s Suspended time 3.0 s/,
+    ))
+  it('labels suspended bars and totals them apart from work and queue time', () => {
+    const bar = (kind: string, seq: number, from: number, to: number | null, more = {}) => ({
+      kind,
+      seq,
+      from: after(from),
+      to: to === null ? null : after(to),
+      attempt: 1,
+      outcome: to === null ? 'open' : 'done',
+      detail: null,
+      ballotId: null,
+      ...more,
+    })
+    const bars = [
+      bar('work', 1, 0, 1),
+      bar('suspended', 2, 1, 6, { reason: 'child-runs', detail: 'run child' }),
+      bar('queue', 3, 6, 8),
+      bar('work', 3, 8, 10),
+      bar('suspended', 4, 10, null, { reason: 'paused', detail: stop }),
+    ]
+    const lanes = [{ stepId: 'vote', agentType: 'coder', undo: false, status: 'dispatched', bars, tookMs: 3_000, since: null }]
+    const markup = html(
+      createElement(
+        RunValue,
+        { value: { id: runId, topic: 'run', at: null, setAt: () => {}, moment: after(12), detail: detail() } },
+        createElement(TimelineTab),
+      ),
+      [['run', `/runs/${runId}/timeline`, { from: time, to: after(12), now: after(12), ended: true, lanes }]],
+      '/?event=4',
+    )
+    expect(markup).toContain('title="vote: Waiting for child runs, ended, 5.0 s, waited for run child"')
+    expect(markup).toContain(`title="vote: Paused, ongoing, waits for ${stop}"`)
+    expect(markup).toContain('aria-label="Paused"')
+    expect(markup).toMatch(/<i [^>]*data-kind="suspended"/)
+    expect(markup).not.toContain('↻')
+    expect(textOf(markup)).toContain('Total run time 3.0 s Total queue time 2.0 s Total suspended time 7.0 s')
+  })
+  it('is not counted as running on the overview', () => {
+    const overview = {
+      attention: [],
+      runs: { running: 5 },
+      rates: { startedPerMinute: 0, endedPerMinute: 0, failedPerMinute: 0 },
+      waits: [],
+      typical: [],
+    }
+    const counted = (query: string, total: number) =>
+      ['overview', `/runs/count?q=${encodeURIComponent(query)}`, { total, more: false }] as const
+    const markup = html(createElement(OverviewPage), [
+      ['overview', '/overview', overview],
+      counted('status:running waits:person', 1),
+      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker', 3),
+    ])
+    expect(textOf(markup)).toContain('1 Running 1 Awaiting input 3 Suspended')
+  })
+})
+describe('an agent type', () => {
+  const agent = { agentType: 'coder', owner: 'shop', alive: 1, waiting: 0, suspended: 7, builds: [], contracts: [], instances: [] }
+  const pages = (covers: string) =>
+    [AgentsPage, AgentPage].map(Page =>
+      html(createElement(Page, { params: { type: 'coder' } }), [
+        ['agents', '/agents', { rows: [agent] }],
+        ['stops', '/stops', { rows: [{ covers, setBy: 'ana', note: 'provider incident' }] }],
+      ]),
+    )
+  it('is paused by a stop of itself, its owner or everything, and by no other', () => {
+    for (const markup of ['agent:coder', 'owner:shop', 'everything'].flatMap(pages)) {
+      expect(textOf(markup)).toMatch(/Paused .*by ana: provider incident/)
+      expect(markup).not.toContain('Online')
+    }
+    for (const markup of ['agent:coder2', 'tool:coder', 'tenant:shop'].flatMap(pages)) expect(markup).toContain('Online')
+  })
+  it('shows how many of its steps are suspended', () => {
+    const [list = '', page = ''] = pages('tool:mail')
+    expect(list).toMatch(/data-label="Suspended"[^>]*>7</)
+    expect(textOf(page)).toContain('Suspended steps 7')
   })
 })

@@ -11,7 +11,7 @@ import { Chip, Glyph, type Mark } from '../ui/Chip'
 import { count, duration, plural, rate } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { AgentLink, Awaited } from '../ui/Linked'
-import { activeMark, runMarks, unknownMark, waitMark } from '../ui/marks'
+import { activeMark, runMarks, suspendedMark, unknownMark, waitMark } from '../ui/marks'
 import { Page, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { Ago, Until } from '../ui/Time'
@@ -113,6 +113,8 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
 
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
 const waitingForPeople = 'status:running waits:person'
+const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker'
+const suspendedRuns = `status:running -waits:person ${suspensions}`
 
 interface Tile {
   key: string
@@ -121,18 +123,20 @@ interface Tile {
   query: string
 }
 
-/** A run that waits for a person is stored as running. It has a tile of its own, as it has a status of its own in the list. */
-const tilesOf = ({ runs }: Overview, waiting: RunCount | undefined): readonly Tile[] =>
+/** Runs that wait for a person or are suspended are stored as running. They have tiles of their own, as they have badges of their own in the list. */
+const tilesOf = ({ runs }: Overview, waiting: RunCount | undefined, suspended: RunCount | undefined): readonly Tile[] =>
   order
     .filter(status => (runs[status] ?? 0) > 0 || status === 'running' || status === 'failed')
     .flatMap((status): Tile[] => {
       const tile = { key: status, mark: runMarks[status] ?? unknownMark(status), runs: runs[status] ?? 0, query: `status:${status}` }
-      if (status !== 'running' || waiting?.total === 0) return [tile]
-      if (!waiting || waiting.more) return [{ ...tile, mark: activeMark }]
-      return [
-        { ...tile, runs: Math.max(0, tile.runs - waiting.total), query: 'status:running -waits:person' },
-        { key: 'waits-for-person', mark: waitMark('person'), runs: waiting.total, query: waitingForPeople },
-      ]
+      if (status !== 'running') return [tile]
+      if (!waiting || waiting.more || suspended?.more) return [{ ...tile, mark: activeMark }]
+      const apart = [
+        { key: 'waits-for-person', mark: waitMark('person'), runs: waiting.total, query: waitingForPeople, clause: 'waits:person' },
+        { key: 'suspended', mark: suspendedMark, runs: suspended?.total ?? 0, query: suspendedRuns, clause: suspensions },
+      ].filter(one => one.runs > 0)
+      const rest = apart.reduce((left, one) => left - one.runs, tile.runs)
+      return [{ ...tile, runs: Math.max(0, rest), query: [tile.query, ...apart.map(one => `-${one.clause}`)].join(' ') }, ...apart]
     })
 
 // Rows of one length, as far as the number allows; four words need more room than the column has in a narrow window.
@@ -144,6 +148,7 @@ const acrossOf = (states: number) => {
 export const OverviewPage = () => {
   const query = useApi<Overview>('overview', '/overview')
   const waiting = useApi<RunCount>('overview', `/runs/count?q=${encodeURIComponent(waitingForPeople)}`).data
+  const suspended = useApi<RunCount>('overview', `/runs/count?q=${encodeURIComponent(suspendedRuns)}`).data
   return (
     <Page title="Overview">
       <View query={query} what="the overview" rows={10}>
@@ -174,8 +179,8 @@ export const OverviewPage = () => {
             <div className="stack" style={{ gap: 20 }}>
               <Section title="Runs by status" id="states">
                 <div className={css.states}>
-                  <div className={css.counts} style={acrossOf(tilesOf(data, waiting).length)}>
-                    {tilesOf(data, waiting).map(tile => (
+                  <div className={css.counts} style={acrossOf(tilesOf(data, waiting, suspended).length)}>
+                    {tilesOf(data, waiting, suspended).map(tile => (
                       <Link key={tile.key} href={runsOf(tile.query)} className={css.count} data-testid={`state-${tile.key}`}>
                         <b>{count(tile.runs)}</b>
                         <span>

@@ -35,7 +35,7 @@ const Tree = ({ steps, pick, picked }: { steps: readonly StepView[]; pick: (id: 
             style={{ paddingInlineStart: 12 + (deep.get(step.stepId) ?? 0) * 20 }}
             aria-current={picked === step.stepId || undefined}
           >
-            <Glyph mark={stepMark(step.status)} />
+            <Glyph mark={stepMark(step.status, step.waitKind)} />
             <Button small look="quiet" className="bleed" onClick={() => pick(step.stepId)}>
               <Untrusted text={step.stepId} line />
             </Button>

@@ -2,11 +2,10 @@ import { memo, useEffect, useEffectEvent, useLayoutEffect, useMemo, useRef, useS
 import { flushSync } from 'react-dom'
 import { Button } from '../ui/Button'
 import { Glyph } from '../ui/Chip'
-import { stepMark } from '../ui/marks'
 import { Untrusted } from '../ui/Untrusted'
 import css from './graph.module.css'
 import { edgeShapes, nodeHeight, nodeWidth, type Laid } from './graphLines'
-import { nodeText, worst, type GraphModel, type GraphNode } from './graphModel'
+import { nodeMark, nodeText, worst, type GraphModel, type GraphNode } from './graphModel'
 import type { Point } from './layout'
 
 /** From so many nodes on it has a window of its own, which opens on what needs to be seen. */
@@ -31,7 +30,7 @@ const Step = memo(function Step({
   picked: boolean
   pick: (node: GraphNode) => void
 }) {
-  const mark = stepMark(worst(node.steps))
+  const mark = nodeMark(node.steps)
   return (
     <button
       type="button"
@@ -62,7 +61,7 @@ const Colours = memo(function Colours({ model, laid }: { model: GraphModel; laid
   const shapes = new Map<string, string>()
   for (const node of model.nodes) {
     const place = laid.places[node.id]
-    const { tone } = stepMark(worst(node.steps))
+    const { tone } = nodeMark(node.steps)
     if (place) shapes.set(tone, `${shapes.get(tone) ?? ''}M${place.x},${place.y}h${nodeWidth}v${nodeHeight}h-${nodeWidth}z`)
   }
   return [...shapes].map(([tone, shape]) => <path key={tone} d={shape} fill={`var(--${tone})`} />)

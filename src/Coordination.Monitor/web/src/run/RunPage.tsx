@@ -16,7 +16,7 @@ import { CopyButton, Id } from '../ui/Copy'
 import { compact, count, cost } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Linked } from '../ui/Linked'
-import { runMark } from '../ui/marks'
+import { isSuspension, isTimed, runMark, suspensionMarks } from '../ui/marks'
 import { Facts, Page } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { When } from '../ui/Time'
@@ -186,9 +186,15 @@ const Head = ({ detail }: { detail: RunDetail }) => {
                 'Waiting for',
                 <>
                   <span title={revealedText(run.waitsFor).slice(0, 400)}>
-                    <Linked text={run.waitsFor} words={waitsFor(run) ?? ''} line />
+                    <Linked
+                      text={run.waitsFor}
+                      kind={run.waitKind}
+                      words={waitsFor(run) ?? ''}
+                      line={!isSuspension(run.waitKind)}
+                      max={200}
+                    />
                   </span>
-                  {run.waitEndsAt && (
+                  {run.waitEndsAt && isTimed(run.waitKind) && (
                     <span className="muted">
                       {' '}
                       · <Left at={run.waitEndsAt} />
@@ -253,6 +259,11 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
               </strong>
             )}
             <Chip mark={runMark(detail.run)} />
+            {runMark(detail.run) === suspensionMarks.sleep && detail.run.waitEndsAt && (
+              <span>
+                until <When at={detail.run.waitEndsAt} />
+              </span>
+            )}
             {at !== null && <Tag tone="warn">as of event {at}</Tag>}
             <Id id={id} what="run id" full />
           </>

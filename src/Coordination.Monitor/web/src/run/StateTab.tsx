@@ -3,13 +3,13 @@ import { useVirtualizer } from '@tanstack/react-virtual'
 import { useDeferredValue, useEffect, useRef, type KeyboardEvent } from 'react'
 import { getJson, queryString } from '../api/client'
 import { useApi } from '../api/queries'
-import type { EventPage, RunEvent, StateChange, StepStateView } from '../api/types'
+import type { EventPage, RunEvent, StateChange, StateView, StepStateView } from '../api/types'
 import { Chip, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { Id } from '../ui/Copy'
 import { plural } from '../ui/format'
 import { Linked } from '../ui/Linked'
-import { runMarks, stepMark, unknownMark, words } from '../ui/marks'
+import { runMarks, stepMark, unknownMark } from '../ui/marks'
 import { Facts } from '../ui/Page'
 import { prefsNow } from '../ui/prefs'
 import { revealedText } from '../ui/revealed'
@@ -20,7 +20,7 @@ import { useParam } from '../ui/urlState'
 import { Empty, ErrorPanel, Loading, View } from '../ui/View'
 import { useRun } from './context'
 import css from './run.module.css'
-import { eventWords, fieldName, fieldValue, isUndo } from './words'
+import { eventFact, eventNote, eventWords, fieldName, fieldValue, isUndo } from './words'
 
 const Events = ({ current, pick }: { current: number; pick: (seq: number) => void }) => {
   const { id, topic, at } = useRun()
@@ -114,7 +114,8 @@ const Events = ({ current, pick }: { current: number; pick: (seq: number) => voi
                       {row.stepId && (
                         <span className="muted">
                           <Untrusted text={row.stepId} line />
-                          {row.attempt !== null && row.attempt > 1 && !isUndo(row.event) ? ` ↻${row.attempt}` : ''}
+                          {row.attempt !== null && row.attempt > 1 && !isUndo(row.event) ? ` ↻${row.attempt}` : ''}{' '}
+                          <bdi>{revealedText(eventNote(row)?.slice(0, 200) ?? '')}</bdi>
                         </span>
                       )}
                     </span>
@@ -138,20 +139,24 @@ const cell = (
   before: string | number | null | undefined,
   after: string | number | null | undefined,
   Said: typeof Linked | typeof Untrusted = Untrusted,
+  SaidBefore = Said,
 ) =>
   before === undefined || before === after ? (
     <Said text={after === null || after === undefined ? '' : String(after)} none="–" />
   ) : (
     <>
       <span className={css.before}>
-        <Said text={before === null ? '' : String(before)} none="nothing" />
+        <SaidBefore text={before === null ? '' : String(before)} none="nothing" />
       </span>{' '}
       <span className={css.after}>
         → <Said text={after === null || after === undefined ? '' : String(after)} none="nothing" />
       </span>
     </>
   )
-const saidOf = (path: string) => (path.endsWith('.waitingOn') ? Linked : Untrusted)
+/** The history does not say whether a step is suspended, and the text of a suspension is a worker's. */
+const waitOf = (step?: StepStateView) => (step?.status === 'dispatched' || step?.status === 'compensating' ? Untrusted : Linked)
+const saidOf = (path: string, state: StateView | null) =>
+  path.endsWith('.waitingOn') ? waitOf(state?.steps.find(step => step.stepId === fieldName(path).step)) : Untrusted
 
 const Field = ({ path }: { path: string }) => {
   const { step, field } = fieldName(path)
@@ -209,7 +214,7 @@ const Change = ({ change }: { change: StateChange }) => {
                 key: 'before',
                 head: 'Before',
                 cell: row => {
-                  const Said = saidOf(row.path)
+                  const Said = saidOf(row.path, change.before)
                   return (
                     <span className={css.before}>
                       <Said text={fieldValue(row.path, row.before)} none="nothing" />
@@ -222,7 +227,7 @@ const Change = ({ change }: { change: StateChange }) => {
                 head: 'After',
                 wide: true,
                 cell: row => {
-                  const Said = saidOf(row.path)
+                  const Said = saidOf(row.path, change.after)
                   return (
                     <span className={css.after}>
                       <Said text={fieldValue(row.path, row.after)} none="nothing" />
@@ -282,7 +287,11 @@ const Change = ({ change }: { change: StateChange }) => {
               ),
             },
             { key: 'reason', head: 'Reason', cell: row => cell(before.get(row.stepId)?.reason, row.reason) },
-            { key: 'waits', head: 'Waiting for', cell: row => cell(before.get(row.stepId)?.waitingOn, row.waitingOn, Linked) },
+            {
+              key: 'waits',
+              head: 'Waiting for',
+              cell: row => cell(before.get(row.stepId)?.waitingOn, row.waitingOn, waitOf(row), waitOf(before.get(row.stepId))),
+            },
           ]}
         />
       </div>
@@ -310,13 +319,13 @@ export const StateTab = () => {
                   items={[
                     ['Message', <Id id={event.messageId} what="message id" />],
                     event.causationId !== null && ['Caused by', <Id id={event.causationId} what="message id" />],
-                    ...Object.entries(event.detail).map(
-                      ([name, value]) =>
-                        [
-                          words(name),
-                          name === 'ballot' ? <Linked text={`ballot ${value}`} words={value} /> : <Untrusted text={value} />,
-                        ] as const,
-                    ),
+                    ...Object.entries(event.detail).map(([name, value]) => {
+                      const [label, text] = eventFact(name, value)
+                      return [
+                        label,
+                        name === 'ballot' ? <Linked text={`ballot ${value}`} words={value} /> : <Untrusted text={text} />,
+                      ] as const
+                    }),
                   ]}
                 />
               </div>

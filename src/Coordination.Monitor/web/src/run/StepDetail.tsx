@@ -2,7 +2,7 @@ import { Link } from 'wouter'
 import type { StepView } from '../api/types'
 import { Chip, Tag } from '../ui/Chip'
 import { AgentLink, Linked } from '../ui/Linked'
-import { stepMark } from '../ui/marks'
+import { isTimed, stepMark } from '../ui/marks'
 import { duration } from '../ui/format'
 import { Facts } from '../ui/Page'
 import { When } from '../ui/Time'
@@ -16,7 +16,7 @@ export const StepDetail = ({ step }: { step: StepView }) => (
       <h2 className="small-heading">
         <Untrusted text={step.stepId} line />
       </h2>
-      <Chip mark={stepMark(step.status)} />
+      <Chip mark={stepMark(step.status, step.waitKind)} />
       {step.pivot && (
         <Tag tone="warn" title="After this step completes, the run can no longer be compensated">
           pivot
@@ -31,7 +31,9 @@ export const StepDetail = ({ step }: { step: StepView }) => (
         step.attempt > 0 && ['Attempt', step.attempt],
         step.startedAt !== null && ['Started', <When at={step.startedAt} />],
         step.startedAt !== null && ['Duration', <Worked ms={step.tookMs} since={step.since} />],
-        step.workedMs != null && ['Run time', `${duration(step.workedMs)}, queue time ${duration(step.waitedMs ?? 0)}`],
+        step.workedMs != null && ['Run time', duration(step.workedMs)],
+        step.waitedMs != null && ['Queue time', duration(step.waitedMs)],
+        !!step.suspendedMs && ['Suspended time', duration(step.suspendedMs)],
         step.undoAttempts > 0 && [
           'Compensation time',
           <>
@@ -42,8 +44,8 @@ export const StepDetail = ({ step }: { step: StepView }) => (
         step.waitingOn !== null && [
           'Waiting for',
           <>
-            <Linked text={step.waitingOn} line />
-            {step.waitEndsAt && (
+            <Linked text={step.waitingOn} kind={step.waitKind} line />
+            {step.waitEndsAt && isTimed(step.waitKind) && (
               <>
                 {' '}
                 · <Left at={step.waitEndsAt} />

@@ -16,10 +16,11 @@ import { View } from '../ui/View'
 import { callsOf, callState, spentOn, type StepCall } from './calls'
 import { asOf, useRun } from './context'
 import { turnsOf } from './conversation'
-import { Took } from './Moment'
+import { Took, Worked } from './Moment'
 import css from './step.module.css'
+import { timeIn, worked } from './timelineLayout'
 import { Turns } from './Turns'
-import { barWords, outcomeWords } from './words'
+import { barDetail, barOutcome, barPhase } from './words'
 
 const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string]> = {
   model: ['agents', 'Model'],
@@ -164,6 +165,22 @@ const Locked = ({ shown, show }: { shown: boolean; show: (shown: boolean) => voi
   )
 }
 
+/** Suspensions split a step into many bars, so the panel adds them up. */
+const Totals = ({ bars }: { bars: readonly TimelineBar[] }) => {
+  const suspended = bars.filter(bar => bar.kind === 'suspended')
+  return (
+    suspended.length > 0 && (
+      <Facts
+        items={[
+          ['Total run time', <Worked {...timeIn(bars.filter(worked))} />],
+          ['Total queue time', <Worked {...timeIn(bars.filter(bar => bar.kind === 'queue'))} />],
+          ['Total suspended time', <Worked {...timeIn(suspended)} />],
+        ]}
+      />
+    )
+  )
+}
+
 interface Props {
   lane: TimelineLane
   bar: TimelineBar
@@ -237,13 +254,16 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
         <Button small look="quiet" icon="cross" aria-label="Close the step" onClick={close} />
       </header>
       <p>
-        <strong>{barWords[bar.kind]}</strong>, {outcomeWords[bar.outcome]}
+        <strong>{barPhase(bar)}</strong>, {barOutcome(bar)}
       </p>
-      {bar.detail && <Untrusted text={bar.detail} />}
+      {bar.detail && <Untrusted text={barDetail(bar)} />}
       <Facts
         items={[
           queued !== undefined && ['Queue time', <Took from={queued.from} to={queued.to} />],
-          [bar.kind === 'work' || bar.kind === 'undo' ? 'Run time' : 'Duration', <Took from={bar.from} to={bar.to} />],
+          [
+            worked(bar) ? 'Run time' : bar.kind === 'suspended' ? 'Suspended time' : bar.kind === 'queue' ? 'Queue time' : 'Duration',
+            <Took from={bar.from} to={bar.to} />,
+          ],
           bar.attempt !== null && [bar.kind === 'undo' ? 'Compensation attempt' : 'Attempt', bar.attempt],
           ['From', <When at={bar.from} clock ms />],
           bar.to !== null && ['To', <When at={bar.to} clock ms />],
@@ -257,6 +277,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
           ['State', <Link href={`/runs/${id}/state?at=${bar.seq}`}>before and after</Link>],
         ]}
       />
+      <Totals bars={lane.bars} />
       <Locked shown={shown} show={show} />
       {reads && contents.error && <p className="muted">The inputs and outputs could not be loaded: {contents.error.message}</p>}
       {bodies(lane.undo ? ['undo-input'] : ['input', 'answer'])}

@@ -5,7 +5,7 @@ import { Glyph } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { duration } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
-import { stepMark, words } from '../ui/marks'
+import { stepMark, suspensionMark, words } from '../ui/marks'
 import { usePrefs } from '../ui/prefs'
 import { revealedText } from '../ui/revealed'
 import { Table } from '../ui/Table'
@@ -21,8 +21,8 @@ import { Took } from './Moment'
 import css from './run.module.css'
 import side from './step.module.css'
 import { StepPanel } from './StepPanel'
-import { lanesOf, placeTimeline, type LaneFilter, type Placed } from './timelineLayout'
-import { barWords, outcomeWords } from './words'
+import { lanesOf, placeTimeline, type LaneFilter, type Placed, type PlacedBar } from './timelineLayout'
+import { barDetail, barOutcome, barPhase } from './words'
 
 const filters: readonly (readonly [LaneFilter, string])[] = [
   ['all', 'All'],
@@ -36,12 +36,26 @@ interface TextRow {
 }
 
 const barName = (step: string, bar: TimelineBar): string =>
-  `${revealedText(step)}: ${barWords[bar.kind]}${bar.attempt && bar.attempt > 1 ? `, attempt ${bar.attempt}` : ''}, ${outcomeWords[bar.outcome]}${bar.to ? `, ${duration(Date.parse(bar.to) - Date.parse(bar.from))}` : ''}`
+  [
+    `${revealedText(step)}: ${barPhase(bar)}`,
+    bar.attempt !== null && bar.attempt > 1 && `attempt ${bar.attempt}`,
+    barOutcome(bar),
+    bar.to && duration(Date.parse(bar.to) - Date.parse(bar.from)),
+    bar.kind === 'suspended' && revealedText(barDetail(bar)?.slice(0, 400) ?? ''),
+  ]
+    .filter(Boolean)
+    .join(', ')
 
 /** Behind a folded wait marks lie closer than their names can tell apart: then only the first of them has one. */
 const tickName = (tick: Placed['ticks'][number], before?: Placed['ticks'][number]): string => {
   const name = tick.ms === 0 ? '0' : duration(tick.ms)
   return before && duration(before.ms) === name ? '' : name
+}
+
+/** An attempt that resumes after a suspension is not retried again. */
+const startsRetry = (bars: readonly PlacedBar[], index: number): boolean => {
+  const attempt = bars[index]?.bar.attempt ?? 1
+  return attempt > 1 && !bars.slice(0, index).some(({ bar }) => bar.kind === 'suspended' && bar.attempt === attempt)
 }
 
 const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (seq: number | null) => void }) => (
@@ -58,7 +72,8 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
       <span>Duration</span>
     </div>
     {placed.lanes.map(({ lane, bars, tries, ms }) => {
-      const mark = stepMark(lane.status)
+      const last = lane.bars.at(-1)
+      const mark = last?.kind === 'suspended' && last.to === null ? suspensionMark(last.reason) : stepMark(lane.status)
       return (
         <div key={`${lane.stepId}${lane.undo ? ' undo' : ''}`} className={css.lane} data-undo={lane.undo || undefined}>
           <div
@@ -104,7 +119,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
               />
             ))}
             {bars.length === 0 && <span className={css.none}>{lane.status === 'pending' ? 'pending' : 'will not run'}</span>}
-            {bars.map(({ bar, left, width }) => (
+            {bars.map(({ bar, left, width }, index) => (
               <span
                 key={`${bar.seq} ${bar.kind} ${bar.from}`}
                 className={`${css.mark} bar`}
@@ -119,7 +134,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
                 style={{ left: `min(${left * 100}%, calc(100% - 6px))`, width: `${width * 100}%` }}
               >
                 {bar.kind === 'undo' ? '◀' : ''}
-                {bar.attempt !== null && bar.attempt > 1 && width > 0.025 ? ` ↻${bar.attempt}` : ''}
+                {bar.kind === 'suspended' ? width > 0.06 && barPhase(bar) : width > 0.025 && startsRetry(bars, index) && ` ↻${bar.attempt}`}
               </span>
             ))}
           </div>
@@ -143,6 +158,7 @@ const Legend = () => (
         ['work', 'open', 'in progress'],
         ['work', 'retried', 'failed, retried'],
         ['work', 'failed', 'failed'],
+        ['suspended', 'done', 'suspended'],
         ['retry-wait', 'done', 'retry backoff'],
         ['question', 'done', 'awaiting input'],
         ['ballot', 'done', 'voting'],
@@ -174,7 +190,7 @@ const Picked = ({ timeline, event, pick }: { timeline: Timeline; event: string; 
       <StepPanel
         lane={lane}
         bar={bar}
-        queued={lane.bars.find(item => item.seq === bar.seq && item !== bar)}
+        queued={lane.bars.find(item => item.kind === 'queue' && item.seq === bar.seq && item !== bar)}
         place={[index, bars.length]}
         step={by => pick(bars[index + by]?.seq ?? null)}
         close={() => pick(null)}
@@ -259,7 +275,7 @@ export const TimelineTab = () => {
                     rows={lanes.flatMap<TextRow>(lane =>
                       lane.bars.length === 0 ? [{ lane, bar: null }] : lane.bars.map(bar => ({ lane, bar })),
                     )}
-                    id={row => `${row.lane.stepId} ${row.lane.undo} ${row.bar?.seq ?? ''} ${row.bar?.kind ?? ''}`}
+                    id={row => `${row.lane.stepId} ${row.lane.undo} ${row.bar?.seq ?? ''} ${row.bar?.kind ?? ''} ${row.bar?.from ?? ''}`}
                     columns={[
                       {
                         key: 'step',
@@ -276,11 +292,11 @@ export const TimelineTab = () => {
                       {
                         key: 'kind',
                         head: 'Phase',
-                        cell: ({ bar, lane }) => (bar ? barWords[bar.kind] : stepMark(lane.status).word),
+                        cell: ({ bar, lane }) => (bar ? barPhase(bar) : stepMark(lane.status).word),
                         nowrap: true,
                       },
                       { key: 'attempt', head: 'Attempt', align: 'end', cell: ({ bar }) => bar?.attempt ?? '–' },
-                      { key: 'outcome', head: 'Outcome', cell: ({ bar }) => (bar ? words(outcomeWords[bar.outcome]) : '–'), nowrap: true },
+                      { key: 'outcome', head: 'Outcome', cell: ({ bar }) => (bar ? words(barOutcome(bar)) : '–'), nowrap: true },
                       { key: 'from', head: 'From', cell: ({ bar }) => (bar ? <When at={bar.from} clock ms /> : '–') },
                       {
                         key: 'took',
@@ -288,7 +304,12 @@ export const TimelineTab = () => {
                         align: 'end',
                         cell: ({ bar }) => (bar ? <Took from={bar.from} to={bar.to} /> : '–'),
                       },
-                      { key: 'detail', head: 'Detail', wide: true, cell: ({ bar }) => <Untrusted text={bar?.detail} max={200} /> },
+                      {
+                        key: 'detail',
+                        head: 'Detail',
+                        wide: true,
+                        cell: ({ bar }) => <Untrusted text={bar && barDetail(bar)} max={200} />,
+                      },
                     ]}
                   />
                 ) : (

@@ -1,8 +1,7 @@
 import type { MessageArrow } from '../api/types'
-import { stepMark } from '../ui/marks'
 import { revealedText } from '../ui/revealed'
 import { edgeShapes, nodeHeight, nodeWidth, type Laid } from './graphLines'
-import { nodeText, worst, type GraphModel } from './graphModel'
+import { nodeMark, nodeText, type GraphModel } from './graphModel'
 
 /** Names are strangers' words: whatever Mermaid could take for its own is left out. */
 const safe = (text: string): string =>
@@ -46,7 +45,7 @@ export const graphSvg = (model: GraphModel, laid: Laid): string => {
   const { width, height } = laid.size
   const { lines, heads } = edgeShapes(model.edges, laid)
   const nodes = model.nodes.map(node => {
-    const [place, mark] = [laid.places[node.id] ?? { x: 0, y: 0 }, stepMark(worst(node.steps))]
+    const [place, mark] = [laid.places[node.id] ?? { x: 0, y: 0 }, nodeMark(node.steps)]
     const name = `${node.steps[0]?.stepId ?? ''}${node.group ? ` ×${node.steps.length}` : ''}`
     return `<g transform="translate(${place.x} ${place.y})"><rect width="${nodeWidth}" height="${nodeHeight}" rx="6" fill="#fff" stroke="#c9cfd8"/><rect width="4" height="${nodeHeight}" fill="${colours[mark.tone] ?? colours.idle}"/><text x="12" y="19" font-weight="600">${xml(cut(name, 26))}</text><text x="12" y="36" fill="#5b6472">${xml(cut(`${mark.word} · ${nodeText(node)}`, 32))}</text></g>`
   })

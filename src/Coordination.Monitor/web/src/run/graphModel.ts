@@ -1,6 +1,8 @@
 import type { StepStatus, StepView } from '../api/types'
+import type { Mark } from '../ui/Chip'
 import { duration } from '../ui/format'
 import { groupBy } from '../ui/groupBy'
+import { isSuspension, stepMark } from '../ui/marks'
 
 export interface GraphNode {
   id: string
@@ -36,6 +38,12 @@ const badness: readonly StepStatus[] = [
 /** What most needs to be seen of several steps. */
 export const worst = (steps: readonly StepView[]): StepStatus =>
   steps.map(step => step.status).toSorted((a, b) => badness.indexOf(a) - badness.indexOf(b))[0] ?? 'pending'
+/** A node is suspended only if all of its steps with the worst status are. */
+export const nodeMark = (steps: readonly StepView[]): Mark => {
+  const status = worst(steps)
+  const waits = steps.filter(step => step.status === status).map(step => step.waitKind)
+  return stepMark(status, waits.every(isSuspension) ? waits[0] : null)
+}
 
 /** Steps of one agent with the same steps before and after them are one fan-out; beyond a few it is drawn as one node. */
 export const graphModel = (steps: readonly StepView[], expanded: ReadonlySet<string>): GraphModel => {

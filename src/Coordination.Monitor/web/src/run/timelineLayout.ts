@@ -71,24 +71,24 @@ export const foldedScale = (spans: readonly Span[], from: number, to: number, fo
 }
 
 export type LaneFilter = 'all' | 'active' | 'failed' | 'waits'
-const worked = (bar: TimelineBar): boolean => bar.kind === 'work' || bar.kind === 'undo'
+export const worked = (bar: TimelineBar): boolean => bar.kind === 'work' || bar.kind === 'undo'
 const laneFits: Record<LaneFilter, (lane: TimelineLane) => boolean> = {
   all: () => true,
   active: lane => lane.bars.some(bar => bar.outcome === 'open'),
   failed: lane => /failed/.test(lane.status) || lane.bars.some(bar => bar.outcome === 'failed' || bar.outcome === 'retried'),
   waits: lane => lane.bars.some(bar => !worked(bar) && (bar.kind !== 'queue' || bar.to === null)),
 }
+/** The total of the finished bars, and the start of the open one. */
+export const timeIn = (bars: readonly TimelineBar[]): { ms: number; since: string | null } => ({
+  ms: bars.reduce((sum, bar) => sum + (bar.to === null ? 0 : Date.parse(bar.to) - Date.parse(bar.from)), 0),
+  since: bars.findLast(bar => bar.to === null)?.from ?? null,
+})
 /** A lane with one attempt alone, which then is what it took. */
 const only = (lane: TimelineLane, attempt: number): TimelineLane => {
   const bars = lane.bars.filter(bar => bar.attempt === null || bar.attempt === attempt)
   // As the server counts the whole: work, or of a step that only waited, the wait.
-  const counted = bars.some(worked) ? bars.filter(worked) : bars
-  return {
-    ...lane,
-    bars,
-    tookMs: counted.reduce((sum, bar) => sum + (bar.to === null ? 0 : Date.parse(bar.to) - Date.parse(bar.from)), 0),
-    since: counted.findLast(bar => bar.to === null)?.from ?? null,
-  }
+  const { ms, since } = timeIn(bars.some(worked) ? bars.filter(worked) : bars)
+  return { ...lane, bars, tookMs: ms, since }
 }
 export const lanesOf = (timeline: Timeline, filter: LaneFilter, attempt: number | null, text: string): TimelineLane[] => {
   const words = text.trim().toLowerCase()

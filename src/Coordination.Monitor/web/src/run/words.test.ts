@@ -6,8 +6,19 @@ import { ballotMark } from '../ui/marks'
 import { asOf } from './context'
 import { graphSvg, mermaid } from './exports'
 import { routePath } from './graphLines'
-import { graphModel, nodeText } from './graphModel'
-import { comparedField, comparedValue, effectsSummary, eventWords, fieldName, fieldValue, votedDown, waitsFor } from './words'
+import { graphModel, nodeMark, nodeText } from './graphModel'
+import {
+  comparedField,
+  comparedValue,
+  effectsSummary,
+  eventFact,
+  eventNote,
+  eventWords,
+  fieldName,
+  fieldValue,
+  votedDown,
+  waitsFor,
+} from './words'
 
 const step = (more: Partial<StepView> = {}) =>
   ({
@@ -165,4 +176,26 @@ describe('what can be taken along', () => {
         { x: 100, y: 0 },
       ),
     ).toBe('M0,0 C25,0 25,40 50,40 C75,40 75,0 100,0'))
+})
+describe('a suspension', () => {
+  it('has a readable line in the history', () =>
+    expect([
+      eventNote({ event: 'step-suspended', detail: { reason: 'child-runs', for: "run 'child'" } }),
+      eventNote({ event: 'step-resumed', detail: { reason: 'sleep', suspendedMs: '75000' } }),
+      eventNote({ event: 'step-failed', detail: { reason: 'sleep' } }),
+    ]).toEqual(["waits for run 'child'", 'after 1 m 15 s', null]))
+  it('has named facts with durations instead of milliseconds', () =>
+    expect([eventFact('for', 'x'), eventFact('suspendedMs', '1500'), eventFact('waitedMs', 'soon'), eventFact('constructor', '1')]).toEqual(
+      [
+        ['Waiting for', 'x'],
+        ['Suspended time', '1.5 s'],
+        ['Queue time', 'soon'],
+        ['Constructor', '1'],
+      ],
+    ))
+  it('marks a node of the graph unless another of its steps runs', () => {
+    const asleep = step({ status: 'dispatched', waitKind: 'sleep' })
+    const others = [step({ status: 'done' }), step({ status: 'dispatched', waitKind: 'worker' })]
+    expect(others.map(other => nodeMark([asleep, other]).word)).toEqual(['Sleeping', 'Running'])
+  })
 })

@@ -1,6 +1,6 @@
-import type { BallotSummary, EffectView, RunDetail, TimelineBar } from '../api/types'
+import type { BallotSummary, EffectView, RunDetail, RunEvent, TimelineBar } from '../api/types'
 import { duration, money, plural } from '../ui/format'
-import { plain, runMarks, stepMark, words } from '../ui/marks'
+import { plain, runMarks, stepMark, suspensionMark, words } from '../ui/marks'
 
 /** The ballot that kept the failed step from being carried out; null where its agent failed it. */
 export const votedDown = ({ run, steps, ballots }: Pick<RunDetail, 'run' | 'steps' | 'ballots'>): BallotSummary | null => {
@@ -80,6 +80,8 @@ export const classWords: Record<string, string> = {
 }
 const names: Record<string, string> = {
   'step-dispatched': 'Step dispatched',
+  'step-suspended': 'Step suspended',
+  'step-resumed': 'Step resumed',
   'step-completed': 'Step completed',
   'step-failed': 'Step failed',
   'step-retry': 'Step failed, retry scheduled',
@@ -101,6 +103,24 @@ const names: Record<string, string> = {
   stale: 'Stale message ignored',
 }
 export const eventWords = (event: string): string => (Object.hasOwn(names, event) ? (names[event] ?? event) : words(event))
+const facts = new Map([
+  ['for', 'Waiting for'],
+  ['remainingMs', 'Ends after'],
+  ['waitedMs', 'Queue time'],
+  ['workedMs', 'Run time'],
+  ['suspendedMs', 'Suspended time'],
+])
+/** The label and text of one detail of an event. */
+export const eventFact = (name: string, value: string): readonly [label: string, text: string] => [
+  facts.get(name) ?? words(name),
+  facts.has(name) && name.endsWith('Ms') && /^\d+$/.test(value) ? duration(Number(value)) : value,
+]
+/** What follows the step's name in the line of an event. It may contain a worker's text. */
+export const eventNote = ({ event, detail }: Pick<RunEvent, 'event' | 'detail'>): string | null => {
+  if (event === 'step-suspended' && detail.for) return `waits for ${detail.for}`
+  if (event === 'step-resumed' && detail.suspendedMs) return `after ${duration(Number(detail.suspendedMs))}`
+  return null
+}
 export const isUndo = (event: string): boolean => /compensat/.test(event)
 
 const compared: Record<string, readonly [name: string, show?: (value: string) => string]> = {
@@ -120,8 +140,7 @@ export const comparedValue = (field: string, value: string | null, ofStep: boole
       ? fieldValue(ofStep ? 'steps.x.status' : 'status', value)
       : (compared[field]?.[1]?.(value) ?? value)
 
-/** What a bar of the time line is. */
-export const barWords: Record<TimelineBar['kind'], string> = {
+const barWords: Record<Exclude<TimelineBar['kind'], 'suspended'>, string> = {
   queue: 'Queued',
   work: 'Execution',
   'retry-wait': 'Retry backoff',
@@ -129,10 +148,17 @@ export const barWords: Record<TimelineBar['kind'], string> = {
   ballot: 'Voting',
   undo: 'Compensation',
 }
-export const outcomeWords: Record<TimelineBar['outcome'], string> = {
+const outcomeWords: Record<TimelineBar['outcome'], string> = {
   open: 'in progress',
   done: 'done',
   failed: 'failed',
   retried: 'failed, retried',
   stopped: 'stopped',
 }
+/** What a bar of the timeline is. */
+export const barPhase = (bar: TimelineBar): string => (bar.kind === 'suspended' ? suspensionMark(bar.reason).word : barWords[bar.kind])
+/** A suspension is neither in progress nor done: it lasts, or it has ended. */
+export const barOutcome = (bar: TimelineBar): string =>
+  bar.kind === 'suspended' ? (bar.to === null ? 'ongoing' : 'ended') : outcomeWords[bar.outcome]
+export const barDetail = (bar: TimelineBar): string | null =>
+  bar.kind === 'suspended' && bar.detail ? `${bar.to === null ? 'waits' : 'waited'} for ${bar.detail}` : bar.detail

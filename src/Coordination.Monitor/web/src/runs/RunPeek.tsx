@@ -73,7 +73,7 @@ export const RunPeek = ({ id, onClose }: { id: string; onClose: () => void }) =>
             <ul className={css.peekSteps} aria-label="Steps">
               {steps.map(step => (
                 <li key={step.stepId}>
-                  <Glyph mark={stepMark(step.status)} />
+                  <Glyph mark={stepMark(step.status, step.waitKind)} />
                   <span className="truncate">
                     <Untrusted text={step.stepId} line />
                     {step.agentType !== step.stepId && (

@@ -5,7 +5,7 @@ import { Chip } from '../ui/Chip'
 import { CopyButton } from '../ui/Copy'
 import { compact, count, cost } from '../ui/format'
 import { AgentLinks, Awaited } from '../ui/Linked'
-import { runMark } from '../ui/marks'
+import { isSuspension, runMark } from '../ui/marks'
 import { Ago, Lasted, Until, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import css from './runs.module.css'
@@ -78,10 +78,15 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'state',
     name: 'Status',
-    width: '142px',
+    width: '172px',
     usual: true,
     worth: 9,
-    cell: run => <Chip mark={runMark(run)} title={run.reason ?? undefined} />,
+    cell: run => (
+      <Chip
+        mark={runMark(run)}
+        title={isSuspension(run.waitKind) && run.waitsFor ? `Waits for ${run.waitsFor}` : (run.reason ?? undefined)}
+      />
+    ),
   },
   {
     key: 'about',
@@ -188,7 +193,7 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'wait',
     name: 'Wait ends',
-    hint: 'When the current wait times out',
+    hint: 'When the current wait ends or times out',
     width: '104px',
     end: true,
     usual: false,

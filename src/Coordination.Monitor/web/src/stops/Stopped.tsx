@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import { Link } from 'wouter'
-import { hasRole, useApi, useMe } from '../api/queries'
-import type { FleetStop, StopList } from '../api/types'
+import { hasRole, useMe } from '../api/queries'
+import type { FleetStop } from '../api/types'
 import { Button } from '../ui/Button'
 import { shortId } from '../ui/format'
 import { Icon } from '../ui/Icon'
@@ -11,7 +11,8 @@ import { revealedText } from '../ui/revealed'
 import { When } from '../ui/Time'
 import { toast } from '../ui/toast'
 import { Untrusted } from '../ui/Untrusted'
-import { letGoOn, topic } from './act'
+import { letGoOn } from './act'
+import { useStops } from './inForce'
 import css from './stops.module.css'
 
 const Covered = ({ stop: { covers, runId } }: { stop: FleetStop }) => {
@@ -103,9 +104,7 @@ const Stop = ({ stop }: { stop: FleetStop }) => {
 
 /** What is stopped now, on every page: the newest stop, and the others behind a button. */
 export const Stopped = () => {
-  const { data: me } = useMe()
-  // Stops may name anybody's work.
-  const [newest, ...others] = useApi<StopList>(topic, '/stops', { enabled: me !== undefined && !me.tenants }).data?.rows ?? []
+  const [newest, ...others] = useStops()
   return (
     <div className={css.stopped} role="status" data-testid="stopped">
       {newest && <Stop key={newest.id} stop={newest} />}

@@ -1,5 +1,6 @@
 import { Link } from 'wouter'
 import { waitText } from './format'
+import { isSuspension } from './marks'
 import { agentPage, placeOf } from './named'
 import { Untrusted } from './Untrusted'
 
@@ -18,7 +19,7 @@ export const AgentLinks = ({ types }: { types: readonly string[] }) =>
 
 interface Props {
   text: string | null | undefined
-  /** Of a wait: names of earlier steps are their author's words. */ kind?: string | null
+  /** Of a wait: names of earlier steps and the text of a suspension are their author's words. */ kind?: string | null
   /** Said instead of it. */ words?: string
   line?: boolean
   max?: number
@@ -27,7 +28,7 @@ interface Props {
 
 /** A text of the server that may name something which has a page: then it leads there. */
 export const Linked = ({ text, kind, words = text ?? '', line, max, none }: Props) => {
-  const place = text && kind !== 'earlier-steps' ? placeOf(text) : null
+  const place = text && kind !== 'earlier-steps' && !isSuspension(kind) ? placeOf(text) : null
   // In a link always one line: what shows more of a text is a button.
   return place ? (
     <Link href={place.href}>

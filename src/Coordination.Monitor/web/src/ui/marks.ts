@@ -1,4 +1,4 @@
-import type { BallotSummary, LetterRow, Operation, RunStatus, RunSummary, StepStatus, WaitKind } from '../api/types'
+import type { BallotSummary, LetterRow, Operation, RunStatus, RunSummary, StepStatus, SuspensionReason, WaitKind } from '../api/types'
 import type { Mark } from './Chip'
 
 export const runMarks: Record<RunStatus, Mark> = {
@@ -15,7 +15,7 @@ export const runMarks: Record<RunStatus, Mark> = {
 export const activeMark: Mark = { ...runMarks.running, word: 'Running or waiting' }
 export const unknownMark = (word: string): Mark => ({ tone: 'idle', icon: 'help', word })
 
-const waitMarks: Record<WaitKind, Mark> = {
+const waitMarks: Record<Exclude<WaitKind, SuspensionReason>, Mark> = {
   worker: { tone: 'accent', icon: 'play', word: 'Running' },
   person: { tone: 'vote', icon: 'person', word: 'Awaiting input' },
   ballot: { tone: 'vote', icon: 'diamond', word: 'Voting' },
@@ -23,14 +23,31 @@ const waitMarks: Record<WaitKind, Mark> = {
   undo: { tone: 'undo', icon: 'undo', word: 'Compensating' },
   'earlier-steps': { tone: 'idle', icon: 'clock', word: 'Waiting' },
 }
+export const suspensionMarks: Record<SuspensionReason, Mark> = {
+  paused: { tone: 'warn', icon: 'pause', word: 'Paused' },
+  sleep: { tone: 'idle', icon: 'timer', word: 'Sleeping' },
+  backoff: { tone: 'warn', icon: 'hourglass', word: 'Backoff' },
+  'child-runs': { tone: 'idle', icon: 'flow', word: 'Waiting for child runs' },
+  'no-compatible-worker': { tone: 'bad', icon: 'warn', word: 'No compatible worker' },
+  budget: { tone: 'warn', icon: 'coin', word: 'Over budget' },
+}
+export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
+/** A kind of wait that this page does not know is a suspension, too. */
+export const isSuspension = (kind: string | null | undefined): kind is SuspensionReason => !!kind && !Object.hasOwn(waitMarks, kind)
+/** Whether the wait has an end of its own. For other suspensions `waitEndsAt` is only the run's deadline. */
+export const isTimed = (kind: WaitKind | null): boolean => !isSuspension(kind) || kind === 'sleep' || kind === 'backoff'
+export const suspensionMark = (reason?: SuspensionReason | null): Mark =>
+  reason && Object.hasOwn(suspensionMarks, reason) ? suspensionMarks[reason] : suspendedMark
+export const waitMark = (kind: WaitKind): Mark => (isSuspension(kind) ? suspensionMark(kind) : waitMarks[kind])
+
 /** What a person needs to know first: why it stands still, else what it does. */
 export const runMark = (run: Pick<RunSummary, 'status' | 'stuck' | 'waitKind' | 'inDoubt'>): Mark => {
   if (run.inDoubt && run.status !== 'completed') return { tone: 'bad', icon: 'help', word: 'In doubt' }
   if (run.stuck) return { tone: 'bad', icon: 'warn', word: 'Stuck' }
-  if (run.status === 'running' && run.waitKind) return waitMarks[run.waitKind] ?? runMarks.running
+  if (run.status === 'running' && run.waitKind) return waitMark(run.waitKind)
+  if (run.status === 'compensating' && isSuspension(run.waitKind)) return suspensionMark(run.waitKind)
   return runMarks[run.status] ?? unknownMark(run.status)
 }
-export const waitMark = (kind: WaitKind): Mark => waitMarks[kind] ?? unknownMark(kind)
 
 const stepMarks: Record<StepStatus, Mark> = {
   pending: { tone: 'idle', icon: 'clock', word: 'Pending' },
@@ -47,7 +64,8 @@ const stepMarks: Record<StepStatus, Mark> = {
   compensated: { tone: 'undo', icon: 'undo', word: 'Compensated' },
   'compensation-failed': { tone: 'bad', icon: 'undo', word: 'Compensation failed' },
 }
-export const stepMark = (status: StepStatus): Mark => stepMarks[status] ?? unknownMark(status)
+export const stepMark = (status: StepStatus, wait?: WaitKind | null): Mark =>
+  isSuspension(wait) ? suspensionMark(wait) : (stepMarks[status] ?? unknownMark(status))
 
 /** Ballots have words of their own: a vetoed ballot did its work, it did not fail. */
 export const ballotMark = (
