@@ -11,7 +11,8 @@ internal sealed partial class CompiledProject
 
     /// <param name="sources">The project's folder.</param>
     /// <param name="assembly">The assembly made of it.</param>
-    public CompiledProject(string sources, string assembly)
+    /// <param name="listed">The folders in docs/code.md. A subfolder that is not listed belongs to its parent.</param>
+    public CompiledProject(string sources, string assembly, string[] listed)
     {
         module = ModuleDefinition.ReadModule(assembly);
         foreach (var file in Directory.EnumerateFiles(sources, "*.cs", SearchOption.AllDirectories))
@@ -19,8 +20,9 @@ internal sealed partial class CompiledProject
             var place = Path.GetRelativePath(sources, file).Split(Path.DirectorySeparatorChar);
             if (place[0] is "Migrations" or "obj" or "web")
                 continue;
+            var folder = listed.Contains(string.Join('/', place[..^1])) ? string.Join('/', place[..^1]) : place[0];
             foreach (Match type in Declaration().Matches(File.ReadAllText(file)))
-                folders.TryAdd(type.Groups["name"].Value, place.Length == 1 ? "(top)" : place[0]);
+                folders.TryAdd(type.Groups["name"].Value, place.Length == 1 ? "(top)" : folder);
         }
     }
 

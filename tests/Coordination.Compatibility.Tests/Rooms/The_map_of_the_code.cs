@@ -18,8 +18,11 @@ public sealed class The_map_of_the_code
         rooms.ShouldBe(
             new DirectoryInfo(Path.Combine(Source.Folder(), project))
                 .GetDirectories()
-                .Where(folder => !NoRooms.Contains(folder.Name) && folder.EnumerateFiles("*.cs").Any())
-                .Select(folder => folder.Name),
+                .Where(folder => !NoRooms.Contains(folder.Name))
+                .SelectMany(folder => folder.GetDirectories().Select(sub => (Name: $"{folder.Name}/{sub.Name}", Folder: sub))
+                    .Where(sub => rooms.Contains(sub.Name) || !folder.EnumerateFiles("*.cs").Any()).Prepend((folder.Name, Folder: folder)))
+                .Where(one => one.Folder.EnumerateFiles("*.cs").Any())
+                .Select(one => one.Name),
             ignoreOrder: true
         );
         Source
@@ -43,7 +46,7 @@ public sealed class The_map_of_the_code
         }
     }
 
-    private static string[] Rooms(string project)
+    internal static string[] Rooms(string project)
     {
         var cells = Lines()
             .Single(line => line.StartsWith($"| `{project["Coordination.".Length..]}` |", StringComparison.Ordinal))
