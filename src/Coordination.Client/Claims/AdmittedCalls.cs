@@ -45,10 +45,10 @@ internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)
         });
 
     /// <summary>Returns the admitted, unfinished calls in a scope, for claims that have an owner, even one that has crashed.</summary>
-    public async Task<IReadOnlyList<CallUnderWay>> CallsAsync(string place, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<CallUnderWay>> CallsAsync(string scope, CancellationToken cancellationToken)
     {
         var (claims, journal) = (sql.Table("step_claim"), sql.Table("effect_journal"));
-        var owners = StopPlaces.IsOwner(place) ? await stops.OwnersAsync(cancellationToken) : null;
+        var owners = StopScopes.IsOwner(scope) ? await stops.OwnersAsync(cancellationToken) : null;
         var calls = await units.QueryAsync(
             new Statement(
                 $"""
@@ -62,13 +62,13 @@ internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)
             ),
             row =>
                 (
-                    Places: Places(
+                    Scopes: Scopes(
                         row.GetString(0),
                         row.GetString(1),
                         owners?.GetValueOrDefault(row.GetString(1)),
                         row.GetString(2),
                         sql.ReadGuid(row, 3)
-                    ) + StopPlaces.OfCall(Text(row, 5), row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9)),
+                    ) + StopScopes.OfCall(Text(row, 5), row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9)),
                     Call: new CallUnderWay(
                         sql.ReadGuid(row, 3),
                         row.GetString(4),
@@ -81,11 +81,11 @@ internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)
             cancellationToken
         );
         var (covered, models) = (new List<CallUnderWay>(), new AnsweringModels(units, TimeProvider.System));
-        foreach (var (places, call) in calls)
+        foreach (var (scopes, call) in calls)
         {
             if (
-                places.Contains(StopPlaces.Line(place), StringComparison.Ordinal)
-                || await models.CoversAsync(place, places, cancellationToken)
+                scopes.Contains(StopScopes.Line(scope), StringComparison.Ordinal)
+                || await models.CoversAsync(scope, scopes, cancellationToken)
             )
             {
                 covered.Add(call);
@@ -97,12 +97,12 @@ internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)
         static string Text(DbDataReader row, int column) => row.IsDBNull(column) ? "" : row.GetString(column);
     }
 
-    private static string Places(string tenant, string agentType, string? owner, string envelope, Guid runId)
+    private static string Scopes(string tenant, string agentType, string? owner, string envelope, Guid runId)
     {
         var cause = CauseOf(envelope);
         // A vote's claim has the ballot's id: it belongs to the run that waits for the ballot.
-        return StopPlaces.Of(tenant, [agentType], cause?.RunId ?? runId, cause?.TransactionId ?? default)
-            + (owner is null ? "" : StopPlaces.Lines([StopPlaces.Owner(owner)]));
+        return StopScopes.Of(tenant, [agentType], cause?.RunId ?? runId, cause?.TransactionId ?? default)
+            + (owner is null ? "" : StopScopes.Lines([StopScopes.Owner(owner)]));
     }
 
     /// <summary>A team can store any text in its claims, and must not keep an operator from stopping work.</summary>

@@ -75,7 +75,7 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
             is [true];
 
     /// <summary>Looks up the state of an attempt in the claims table.</summary>
-    public async ValueTask<AttemptLook> LookAsync(
+    public async ValueTask<AttemptPoll> PollAsync(
         IUnitOfWork work,
         AttemptKey attempt,
         DateTimeOffset now,
@@ -108,15 +108,15 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
                     IsSending: row.GetBoolean(2),
                     Parked: row.IsDBNull(3)
                         ? null
-                        : new ParkedAnswer(row.GetString(3), Short($"its result is a dead letter: {row.GetString(4)}"))
+                        : new ParkedReply(row.GetString(3), Short($"its result is a dead letter: {row.GetString(4)}"))
                 ),
             cancellationToken
         );
         return found switch
         {
-            [] => new AttemptLook(AttemptPlace.Queued),
-            [{ IsOpen: true } or { IsSending: true }, ..] => new AttemptLook(AttemptPlace.Claimed),
-            [var (_, endedAt, _, parked), ..] => new AttemptLook(AttemptPlace.Over, endedAt < now ? now - endedAt : TimeSpan.Zero, parked),
+            [] => new AttemptPoll(AttemptState.Queued),
+            [{ IsOpen: true } or { IsSending: true }, ..] => new AttemptPoll(AttemptState.Claimed),
+            [var (_, endedAt, _, parked), ..] => new AttemptPoll(AttemptState.Over, endedAt < now ? now - endedAt : TimeSpan.Zero, parked),
         };
     }
 
@@ -143,19 +143,26 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
     }
 
     /// <summary>Stores a command as an open claim for any worker of its type, in case its message was lost.</summary>
-    public void LeaveForAnyone(IUnitOfWork work, IStepMessage order, string agentType, Envelope envelope)
+    public void LeaveForAnyone(IUnitOfWork work, IStepMessage command, string agentType, Envelope envelope)
     {
-        var message = JsonSerializer.SerializeToNode(order, order.GetType(), StoredOrder.Json)!.AsObject();
-        message["compensating"] = order is CompensateStep;
+        var message = JsonSerializer.SerializeToNode(command, command.GetType(), StoredCommand.Json)!.AsObject();
+        message["compensating"] = command is CompensateStep;
         work.Execute(
             new Statement(
                 $"INSERT INTO {table} ({Columns}) VALUES ({Row("'open'", sql.Now)}) ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING",
                 [
                     .. Values(
-                        new AttemptKey(order.RunId, order.StepId, order.Attempt, order is CompensateStep, agentType, envelope.Tenant)
+                        new AttemptKey(
+                            command.RunId,
+                            command.StepId,
+                            command.Attempt,
+                            command is CompensateStep,
+                            agentType,
+                            envelope.Tenant
+                        )
                     ),
                     ("message", JsonSerializer.SerializeToUtf8Bytes(message), ColumnKind.Bytes),
-                    ("envelope", JsonSerializer.Serialize(envelope, StoredOrder.Json), ColumnKind.Text),
+                    ("envelope", JsonSerializer.Serialize(envelope, StoredCommand.Json), ColumnKind.Text),
                 ]
             )
         );
@@ -259,10 +266,10 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
 internal sealed record AttemptKey(Guid RunId, string StepId, int Number, bool Compensating, string AgentType, string Tenant);
 
 /// <summary>The result of looking up an attempt.</summary>
-/// <param name="Place">The attempt's state.</param>
+/// <param name="State">The attempt's state.</param>
 /// <param name="Since">The time since it ended.</param>
 /// <param name="Parked">Why its result became a dead letter.</param>
-internal readonly record struct AttemptLook(AttemptPlace Place, TimeSpan Since = default, ParkedAnswer? Parked = null)
+internal readonly record struct AttemptPoll(AttemptState State, TimeSpan Since = default, ParkedReply? Parked = null)
 {
     /// <summary>When a command to an external worker times out; null until it is sent.</summary>
     public DateTimeOffset? Until { get; init; }
@@ -271,10 +278,10 @@ internal readonly record struct AttemptLook(AttemptPlace Place, TimeSpan Since =
 /// <summary>A result that became a dead letter and never reached the run.</summary>
 /// <param name="Reason">A reason code.</param>
 /// <param name="Detail">A human-readable explanation.</param>
-internal sealed record ParkedAnswer(string Reason, string Detail);
+internal sealed record ParkedReply(string Reason, string Detail);
 
 /// <summary>The state of an attempt on the workers' side.</summary>
-internal enum AttemptPlace
+internal enum AttemptState
 {
     /// <summary>Not tracked: the type has external workers, and the first release sent the command.</summary>
     Unknown,

@@ -27,5 +27,5 @@ internal enum Waiting
     Suspect,
 
     /// <summary>They wait for a compatible worker.</summary>
-    Aside,
+    Incompatible,
 }

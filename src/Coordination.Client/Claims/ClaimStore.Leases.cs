@@ -65,7 +65,7 @@ internal sealed partial class ClaimStore
         var condition = which switch
         {
             Waiting.Suspect => $"{expired} AND owner IS NOT NULL AND crashes > 0",
-            Waiting.Aside => WorkerNeeds.Met(sql),
+            Waiting.Incompatible => WorkerNeeds.Met(sql),
             _ => $"{expired} AND (owner IS NULL OR crashes = 0)",
         };
         var askedAt = time.GetTimestamp();
@@ -88,7 +88,7 @@ internal sealed partial class ClaimStore
                     ("limit", limit, ColumnKind.Int32),
                     Owner,
                     Ttl,
-                    .. which == Waiting.Aside ? WorkerNeeds.Parameters(agent) : [],
+                    .. which == Waiting.Incompatible ? WorkerNeeds.Parameters(agent) : [],
                 ]
             ),
             row => Read(row, askedAt) with { Alone = alone },
@@ -161,13 +161,13 @@ internal sealed partial class ClaimStore
         {
             Id = sql.ReadGuid(row, 0),
             Epoch = row.GetInt64(1),
-            Order = StoredOrder.Read(row.GetFieldValue<byte[]>(2)),
-            Envelope = JsonSerializer.Deserialize<Envelope>(row.GetString(3), StoredOrder.Json)!,
+            Command = StoredCommand.Read(row.GetFieldValue<byte[]>(2)),
+            Envelope = JsonSerializer.Deserialize<Envelope>(row.GetString(3), StoredCommand.Json)!,
             Crashes = row.GetInt32(4),
             CancelRequested = row.GetBoolean(5),
             ClaimedAt = sql.ReadTime(row, 6),
             Wakes = row.GetInt32(7),
-            HeldPlaces = row.IsDBNull(8) ? "" : row.GetString(8),
+            PausedScopes = row.IsDBNull(8) ? "" : row.GetString(8),
             DueAt = row.IsDBNull(9) ? null : sql.ReadTime(row, 9),
             AskedAt = askedAt,
         };

@@ -21,7 +21,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     private StatementParameter Ttl => Span("ttl", owner.LeaseTtl);
 
     /// <summary>Reads the database clock and the attempt's claim, if any, and opens the transaction in the same round trip.</summary>
-    public async ValueTask<(DateTimeOffset Now, ClaimState? Claim)> LookAsync(
+    public async ValueTask<(DateTimeOffset Now, ClaimState? Claim)> FindAsync(
         IUnitOfWork work,
         Guid runId,
         string stepId,
@@ -70,8 +70,8 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     internal Statement Taken(StepClaim claim) => Insert(claim, "'open', @owner, 1", sql.NowPlus("@ttl"), null, Owner, Ttl);
 
     /// <summary>Adds a claim to the unit of work that waits for a compatible worker.</summary>
-    public InsertedRow InsertAside(IUnitOfWork work, StepClaim claim, WakeKey.Worker needs) =>
-        Insert(work, claim, Insert(claim, "'open', NULL, 0", sql.NowPlus("@aside"), needs.Contract, Aside));
+    public InsertedRow InsertIncompatible(IUnitOfWork work, StepClaim claim, WakeKey.Worker needs) =>
+        Insert(work, claim, Insert(claim, "'open', NULL, 0", sql.NowPlus("@aside"), needs.Contract, Incompatible));
 
     private static InsertedRow Insert(IUnitOfWork work, StepClaim claim, Statement statement)
     {
@@ -80,7 +80,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         return row;
     }
 
-    private static StatementParameter Aside => ("aside", WorkerNeeds.AsideMs, ColumnKind.Int64);
+    private static StatementParameter Incompatible => ("aside", WorkerNeeds.IncompatibleMs, ColumnKind.Int64);
 
     /// <summary>Records that an attempt must not start: a cancellation overtook its command, or this unit of work completes it.</summary>
     public void InsertDone(IUnitOfWork work, StepClaim claim) =>
@@ -88,7 +88,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
             Insert(claim, "'done', NULL, 0", sql.Now, null) with
             {
                 MustAffect =
-                    $"attempt {claim.Order.Attempt} of step {claim.Order.StepId} of run {claim.Order.RunId} was claimed at the same moment",
+                    $"attempt {claim.Command.Attempt} of step {claim.Command.StepId} of run {claim.Command.RunId} was claimed at the same moment",
             }
         );
 
@@ -109,15 +109,15 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
             """,
             [
                 ("id", claim.Id, ColumnKind.Uuid),
-                ("run", claim.Order.RunId, ColumnKind.Uuid),
-                ("step", claim.Order.StepId, ColumnKind.Text),
-                ("attempt", claim.Order.Attempt, ColumnKind.Int32),
-                ("compensating", claim.Order.Compensating, ColumnKind.Bool),
-                ("agent", claim.Order.AgentType, ColumnKind.Text),
+                ("run", claim.Command.RunId, ColumnKind.Uuid),
+                ("step", claim.Command.StepId, ColumnKind.Text),
+                ("attempt", claim.Command.Attempt, ColumnKind.Int32),
+                ("compensating", claim.Command.Compensating, ColumnKind.Bool),
+                ("agent", claim.Command.AgentType, ColumnKind.Text),
                 ("tenant", claim.Envelope.Tenant, ColumnKind.Text),
                 ("needs_contract", needsContract, ColumnKind.Text),
-                ("message", StoredOrder.Write(claim.Order), ColumnKind.Bytes),
-                ("envelope", JsonSerializer.Serialize(claim.Envelope, StoredOrder.Json), ColumnKind.Text),
+                ("message", StoredCommand.Write(claim.Command), ColumnKind.Bytes),
+                ("envelope", JsonSerializer.Serialize(claim.Envelope, StoredCommand.Json), ColumnKind.Text),
                 .. more,
             ]
         );
@@ -144,14 +144,14 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
             WakeKey.Worker needs => (
                 "held = FALSE, needs_contract = COALESCE(@contract, needs_contract), needs_definition = COALESCE(@definition, needs_definition)",
                 $"ELSE {sql.NowPlus("@aside")}",
-                [("contract", needs.Contract, ColumnKind.Text), ("definition", needs.Definition, ColumnKind.Text), Aside]
+                [("contract", needs.Contract, ColumnKind.Text), ("definition", needs.Definition, ColumnKind.Text), Incompatible]
             ),
             WakeKey.Stop { Scope: { } scope } => (
                 // The scopes stay after the stop ends, because the run computes its pause duration from them.
                 $"{NoNeeds}, held = TRUE, held_places = CASE WHEN {sql.Contains("COALESCE(held_places, '')", "@scope")} THEN held_places ELSE COALESCE(held_places, '') || @scope END",
                 // If the stop has ended and this process does not know yet, the step resumes once the cached stops have been refreshed.
                 $"WHEN {StopStore.None(sql, "@scope")} THEN {sql.NowPlus("@soon")} ELSE {sql.NowPlus("@pause")}",
-                [("scope", StopPlaces.Line(scope), ColumnKind.Text), Span("soon", KnownStops.Fresh), Span("pause", pause)]
+                [("scope", StopScopes.Line(scope), ColumnKind.Text), Span("soon", KnownStops.Fresh), Span("pause", pause)]
             ),
             _ => ($"{NoNeeds}, held = FALSE", $"ELSE {sql.NowPlus("@pause")}", [Span("pause", pause)]),
         };
@@ -204,7 +204,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         );
 
     /// <summary>Releases a claim to any worker. Does nothing if this worker no longer owns it.</summary>
-    public Task<int> HandBackAsync(StepClaim claim, CancellationToken cancellationToken) =>
+    public Task<int> ReleaseAsync(StepClaim claim, CancellationToken cancellationToken) =>
         units.ExecuteAsync(IfOwned(claim, $"owner = NULL, expires_at = {sql.Now}"), cancellationToken);
 
     /// <summary>Clears the owner of a claim that could not be renewed, but leaves its expiry. Does nothing after a takeover.</summary>

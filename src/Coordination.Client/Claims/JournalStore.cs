@@ -44,7 +44,7 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, ClaimOwner owner)
         work.Execute(
             record.Kind switch
             {
-                JournalKind.Intent => intents.Of(record, held, ("places", claim.Places + record.CallPlaces, ColumnKind.Text)),
+                JournalKind.Intent => intents.Of(record, held, ("places", claim.Scopes + record.CallScopes, ColumnKind.Text)),
                 JournalKind.Outcome => outcomes.Of(record, held),
                 _ => others.Of(record, held),
             }

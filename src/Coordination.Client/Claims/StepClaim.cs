@@ -10,7 +10,7 @@ internal sealed record StepClaim
     /// <summary>Incremented by every takeover. Every write of the attempt carries it as a fencing token.</summary>
     public required long Epoch { get; init; }
 
-    public required StepOrder Order { get; init; }
+    public required StepCommand Command { get; init; }
 
     /// <summary>The command's envelope.</summary>
     public required Envelope Envelope { get; init; }
@@ -28,12 +28,12 @@ internal sealed record StepClaim
     public string? AgentOwner { get; init; }
 
     /// <summary>The stop scopes that pause all of the attempt's calls. A vote belongs to the run that waits for the ballot.</summary>
-    public string Places =>
-        StopPlaces.Of(Envelope.Tenant, [Order.AgentType], Envelope.RunId ?? Order.RunId, Envelope.TransactionId)
-        + (AgentOwner is null ? "" : StopPlaces.Lines([StopPlaces.Owner(AgentOwner)]));
+    public string Scopes =>
+        StopScopes.Of(Envelope.Tenant, [Command.AgentType], Envelope.RunId ?? Command.RunId, Envelope.TransactionId)
+        + (AgentOwner is null ? "" : StopScopes.Lines([StopScopes.Owner(AgentOwner)]));
 
     /// <summary>The scopes of the stops that have paused the attempt before, in their stored form.</summary>
-    public string HeldPlaces { get; init; } = "";
+    public string PausedScopes { get; init; } = "";
 
     /// <summary>The run's current deadline, if it was looked up. The command carries the deadline from when it was sent.</summary>
     public DateTimeOffset? RunDeadline { get; init; }

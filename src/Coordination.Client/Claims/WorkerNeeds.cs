@@ -6,13 +6,13 @@ namespace Coordination.Workers;
 internal static class WorkerNeeds
 {
     /// <summary>Returns what the agent lacks for a step that has not started; null if it is compatible.</summary>
-    public static WakeKey.Worker? Of(StepOrder order, IClaimTaker agent) =>
-        order is CarryOutOrder { Contract: { } contract } && !agent.Contracts.Contains(contract, StringComparer.Ordinal)
+    public static WakeKey.Worker? Of(StepCommand command, IClaimTaker agent) =>
+        command is ExecuteCommand { Contract: { } contract } && !agent.Contracts.Contains(contract, StringComparer.Ordinal)
             ? new WakeKey.Worker(contract, null)
             : null;
 
     /// <summary>An expiry so distant that the claim never looks abandoned, so workers that do not know about needs skip it.</summary>
-    public const long AsideMs = 100L * 366 * 24 * 60 * 60 * 1_000;
+    public const long IncompatibleMs = 100L * 366 * 24 * 60 * 60 * 1_000;
 
     /// <summary>The SQL condition for claims that wait for a compatible worker and match this agent. It takes <see cref="Parameters"/>.</summary>
     public static string Met(SqlDialect sql, string suffix = "") =>

@@ -27,7 +27,7 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
         record with
         {
             Kind = JournalKind.Signal,
-            Status = Words.Of(
+            Status = EnumNames.Of(
                 Verdict switch
                 {
                     EffectVerdict.Happened => EffectStatus.Succeeded,
@@ -38,7 +38,7 @@ internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, 
             ),
             Result = Result is { } result ? JsonSerializer.SerializeToUtf8Bytes(result, AgentJson.Options) : null,
             Code = Verdict == EffectVerdict.Compensate ? ReasonCode.NonRetryable : null,
-            Detail = Text.Bounded($"{By ?? "a person"} said: {Words.Of(Verdict)}{(Note is null ? "" : ": " + Note)}", 500),
+            Detail = Text.Bounded($"{By ?? "a person"} said: {EnumNames.Of(Verdict)}{(Note is null ? "" : ": " + Note)}", 500),
         };
 
     /// <summary>Parses an answer; returns null if it has no valid verdict.</summary>

@@ -100,14 +100,14 @@ public sealed class EffectClient
             var effects = await ListAsync(runId, limit: int.MaxValue, cancellationToken: cancellationToken);
             var fault = JournalChain.Fault(records) ?? Contradiction(records, effects);
             // In an active run the effect rows can be newer than the records read before them. Read the new records before reporting a fault.
-            if (fault is null || looks == MostLooks || !await ReadOnAsync(records, runId, cancellationToken))
+            if (fault is null || looks == MaxReads || !await ReadOnAsync(records, runId, cancellationToken))
             {
                 return (records.Count, fault);
             }
         }
     }
 
-    private const int MostLooks = 20;
+    private const int MaxReads = 20;
 
     /// <summary>Appends the records written since the last read; returns false if there are none.</summary>
     private async Task<bool> ReadOnAsync(List<JournalRecord> records, Guid runId, CancellationToken cancellationToken)
@@ -127,7 +127,7 @@ public sealed class EffectClient
         var states = EffectHistory.Of(records);
         return effects
             .Where(effect =>
-                !states.TryGetValue(effect.Key, out var state) || state.Calls != effect.Calls || Words.Of(state.Status) != effect.Status
+                !states.TryGetValue(effect.Key, out var state) || state.Calls != effect.Calls || EnumNames.Of(state.Status) != effect.Status
             )
             .Select(effect =>
                 $"effect {effect.Tool} ({effect.Key}) is {effect.Status} after {effect.Calls} calls, but its journal records disagree: the last records are missing"

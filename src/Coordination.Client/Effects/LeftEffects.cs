@@ -56,7 +56,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         await using var work = units.Create(alone: true);
         work.Execute(claims.MarkExamined(id) with { MustAffect = Changed });
         var states = EffectHistory.Of(await journal.OfStepAsync(runId, stepId, compensating, cancellationToken));
-        foreach (var state in states.Values.Where(state => WithoutEnd.Contains(Words.Of(state.Status))))
+        foreach (var state in states.Values.Where(state => WithoutEnd.Contains(EnumNames.Of(state.Status))))
         {
             Write(
                 work,
@@ -64,7 +64,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
                 await LastAsync(runId, stepId, compensating, state.Key, cancellationToken) with
                 {
                     Kind = JournalKind.Outcome,
-                    Status = Words.Of(EffectStatus.InDoubt),
+                    Status = EnumNames.Of(EffectStatus.InDoubt),
                     Code = ReasonCode.InDoubt,
                     Detail = "The step was stopped during the call.",
                 }
@@ -85,7 +85,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
         }
 
         // A resolution is final: a later "did not happen" would release the guard of a business effect that was executed.
-        if (!IsInDoubt(Words.Of(state.Status)) || state.Calls != effect.Calls)
+        if (!IsInDoubt(EnumNames.Of(state.Status)) || state.Calls != effect.Calls)
         {
             throw new GuardFailedException(Changed);
         }
@@ -149,7 +149,7 @@ internal sealed class LeftEffects(IUnitOfWorkFactory units)
                 MustAffect = Changed,
             }
         );
-        if (record.Status == Words.Of(EffectStatus.NotDone))
+        if (record.Status == EnumNames.Of(EffectStatus.NotDone))
         {
             // Release the guard, so that another run can execute the same business effect.
             work.Execute(

@@ -77,5 +77,5 @@ internal sealed record JournalRecord
     public byte[] Hash { get; init; } = [];
 
     /// <summary>For an intent: the stop scopes of this call in addition to those of its step. It is not stored.</summary>
-    public string CallPlaces { get; init; } = "";
+    public string CallScopes { get; init; } = "";
 }

@@ -59,21 +59,21 @@ internal sealed class PlanGraph
     }
 
     // The path is explicit in the arguments; its depth is bounded by the number of steps, which is checked first.
-    private void Walk(string id, List<string> path, Dictionary<string, int> place, HashSet<string> done, List<IReadOnlyList<string>> cycles)
+    private void Walk(string id, List<string> path, Dictionary<string, int> index, HashSet<string> done, List<IReadOnlyList<string>> cycles)
     {
-        if (place.TryGetValue(id, out var start))
+        if (index.TryGetValue(id, out var start))
         {
             cycles.Add([.. path.Skip(start), id]);
             return;
         }
         if (done.Contains(id))
             return;
-        place[id] = path.Count;
+        index[id] = path.Count;
         path.Add(id);
         foreach (var dependency in dependencies[id])
-            Walk(dependency, path, place, done, cycles);
+            Walk(dependency, path, index, done, cycles);
         path.RemoveAt(path.Count - 1);
-        place.Remove(id);
+        index.Remove(id);
         done.Add(id);
     }
 }

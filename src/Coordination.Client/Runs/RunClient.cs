@@ -13,7 +13,7 @@ public sealed class RunClient
     private readonly RunQueries queries;
     private readonly RunResults results;
     private readonly RunSubmissions submissions;
-    private readonly RunOrders orders;
+    private readonly RunCommands commands;
     private readonly RunsAgain again;
 
     /// <summary>Creates the client. Register it with <c>services.AddRunClient()</c> and resolve it from the container.</summary>
@@ -27,7 +27,7 @@ public sealed class RunClient
         var bodies = new BodyStore(units);
         results = new RunResults(queries, bodies, time, here);
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies);
-        orders = new RunOrders(units, envelopes);
+        commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);
     }
 
@@ -132,7 +132,7 @@ public sealed class RunClient
         var tenant = await queries.TenantAsync(runId, cancellationToken);
         await using var work = units.Create();
         // The cancellation must not overtake a submission that is still in transit.
-        orders.Cancel(work, runId, tenant ?? Envelope.DefaultTenant, requestedBy, note, force, urgent: tenant is not null);
+        commands.Cancel(work, runId, tenant ?? Envelope.DefaultTenant, requestedBy, note, force, urgent: tenant is not null);
         await work.CommitAsync(cancellationToken);
         Failpoint.Hit(Failpoints.Accepted);
     }
@@ -144,7 +144,7 @@ public sealed class RunClient
     {
         await PeopleRight.RequireAsync(units, cancellationToken);
         await using var work = units.Create();
-        orders.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
+        commands.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
         await work.CommitAsync(cancellationToken);
     }
 
@@ -181,7 +181,7 @@ public sealed class RunClient
         var asked = await queries.AskedAsync([runId], cancellationToken);
         if (
             asked.GetValueOrDefault((runId, stepId, questionId)) is { } question
-            && AnswerCheck.Mismatch(question, RunOrders.JsonOf(answer)) is { } mismatch
+            && AnswerCheck.Mismatch(question, RunCommands.JsonOf(answer)) is { } mismatch
         )
         {
             throw new ArgumentException($"The answer does not fit question '{questionId}', which stays open. {mismatch}", nameof(answer));
@@ -192,12 +192,12 @@ public sealed class RunClient
             questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
             && await queries.FindAsync(runId, cancellationToken) is { IsTerminal: true }
             && await Detached.Invoke(() =>
-                orders.SettleOnceAsync(runId, tenant, stepId, questionId, answer, answeredBy, cancellationToken)
+                commands.SettleOnceAsync(runId, tenant, stepId, questionId, answer, answeredBy, cancellationToken)
             );
         if (!isSettled)
         {
             await using var work = units.Create();
-            orders.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
+            commands.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
             await work.CommitAsync(cancellationToken);
         }
 
@@ -248,16 +248,16 @@ public sealed class RunClient
     /// <summary>Adds a cancellation request to a unit of work.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
     internal void Cancel(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note, bool force) =>
-        orders.Cancel(work, runId, tenant, requestedBy, note, force, urgent: true);
+        commands.Cancel(work, runId, tenant, requestedBy, note, force, urgent: true);
 
     /// <summary>Adds the answer to a question to a unit of work.</summary>
     /// <exception cref="ArgumentException">The message would break its contract.</exception>
     internal void Answer(IUnitOfWork work, Guid runId, string tenant, string stepId, string questionId, object answer, string answeredBy) =>
-        orders.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
+        commands.Answer(work, runId, tenant, stepId, questionId, answer, answeredBy);
 
     /// <summary>Adds a request to compensate a run's remaining steps to a unit of work.</summary>
     internal void Undo(IUnitOfWork work, Guid runId, string tenant, string requestedBy, string? note) =>
-        orders.Undo(work, runId, tenant, requestedBy, note);
+        commands.Undo(work, runId, tenant, requestedBy, note);
 
     /// <summary>Adds a resubmission of a run's plan to a unit of work.</summary>
     /// <returns>The new run's id, which is derived from the original id.</returns>
@@ -274,5 +274,5 @@ public sealed class RunClient
         object answer,
         string answeredBy,
         CancellationToken cancellationToken
-    ) => orders.SettleAsync(work, tenant, effect, answer, answeredBy, cancellationToken);
+    ) => commands.SettleAsync(work, tenant, effect, answer, answeredBy, cancellationToken);
 }

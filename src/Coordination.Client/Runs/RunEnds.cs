@@ -9,8 +9,8 @@ namespace Coordination.Workers;
 internal sealed class RunEnds
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan WhileAway = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan BetweenLooksForParked = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan UnavailableDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeadLetterPollInterval = TimeSpan.FromSeconds(2);
 
     private readonly RunQueries queries;
     private readonly TimeProvider time;
@@ -78,7 +78,7 @@ internal sealed class RunEnds
 
     private async Task AskAsync()
     {
-        var (looked, asked, pause) = (time.GetTimestamp(), 0L, TimeSpan.Zero);
+        var (polledAt, asked, pause) = (time.GetTimestamp(), 0L, TimeSpan.Zero);
         while (true)
         {
             Guid[] runs;
@@ -108,9 +108,9 @@ internal sealed class RunEnds
                     Take(run.RunId)?.TrySetResult(run);
                 }
 
-                if (time.GetElapsedTime(looked) > BetweenLooksForParked)
+                if (time.GetElapsedTime(polledAt) > DeadLetterPollInterval)
                 {
-                    looked = time.GetTimestamp();
+                    polledAt = time.GetTimestamp();
                     foreach (var letter in await queries.ParkedAsync(runs, CancellationToken.None))
                     {
                         Take(letter.RunId)?.TrySetException(letter.Told());
@@ -121,12 +121,12 @@ internal sealed class RunEnds
                 var took = time.GetElapsedTime(begun);
                 pause =
                     took < Pace ? Pace
-                    : took < WhileAway ? took
-                    : WhileAway;
+                    : took < UnavailableDelay ? took
+                    : UnavailableDelay;
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                pause = WhileAway;
+                pause = UnavailableDelay;
                 await Task.Delay(pause, time);
                 // Waiting does not fix a wrong password or a missing table. Release the waiters, so that each queries for itself and reports the error.
                 foreach (var run in Outage.Is(error) ? [] : runs)

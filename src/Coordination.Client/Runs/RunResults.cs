@@ -54,7 +54,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
                 return end;
             }
 
-            var (run, away) = await LookAsync(runId, cancellationToken);
+            var (run, unavailable) = await PollAsync(runId, cancellationToken);
             if (run is { IsTerminal: true })
             {
                 return run;
@@ -63,8 +63,8 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
             if (time.GetElapsedTime(started) >= timeout)
             {
                 throw new TimeoutException(
-                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (away is null ? "not known yet: is a host running?" : "not known: the database is not responding")}.",
-                    away
+                    $"Run {runId} has not ended after {timeout.TotalSeconds:0.#} s; it is {run?.Status ?? (unavailable is null ? "not known yet: is a host running?" : "not known: the database is not responding")}.",
+                    unavailable
                 );
             }
         }
@@ -84,7 +84,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
 
     /// <summary>Returns the run or, during a database outage, the error, so that the caller can keep waiting.</summary>
     /// <exception cref="TimeoutException">The run cannot start, because its submission is a dead letter.</exception>
-    private async Task<(RunInfo? Run, Exception? Away)> LookAsync(Guid runId, CancellationToken cancellationToken)
+    private async Task<(RunInfo? Run, Exception? Unavailable)> PollAsync(Guid runId, CancellationToken cancellationToken)
     {
         RunInfo? run;
         IReadOnlyList<ParkedSubmission> parked;

@@ -23,7 +23,7 @@ internal sealed class RunSubmissions(
         var (submission, envelope) = Prepare(plan, options);
         if (options?.RunId is not null)
         {
-            await LookForEarlierAsync(submission.Message, within: null, cancellationToken);
+            await FindEarlierAsync(submission.Message, within: null, cancellationToken);
         }
 
         await StoreAsync(submission, envelope, cancellationToken);
@@ -53,7 +53,7 @@ internal sealed class RunSubmissions(
             var transaction = await store.JoinAsync(connection, cancellationToken);
             if (options?.RunId is not null)
             {
-                await LookForEarlierAsync(run, transaction, cancellationToken);
+                await FindEarlierAsync(run, transaction, cancellationToken);
             }
 
             await transaction.WriteAsync(
@@ -162,7 +162,7 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
-    private async Task LookForEarlierAsync(SubmitRun run, ICallerTransaction? within, CancellationToken cancellationToken)
+    private async Task FindEarlierAsync(SubmitRun run, ICallerTransaction? within, CancellationToken cancellationToken)
     {
         var runId = run.RunId;
         var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken, within);
@@ -180,7 +180,7 @@ internal sealed class RunSubmissions(
     private async Task StoreAsync(LightSubmission submission, Envelope envelope, CancellationToken cancellationToken)
     {
         await using var work = units.Create();
-        RunOrders.Send(work, submission.Message, envelope);
+        RunCommands.Send(work, submission.Message, envelope);
         try
         {
             await bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken);

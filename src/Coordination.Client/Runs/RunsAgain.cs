@@ -48,7 +48,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             }
         );
         await bodies.StoreAsync(again, submission.Bodies, isPayload: true, cancellationToken);
-        RunOrders.Send(
+        RunCommands.Send(
             work,
             submission.Message,
             envelopes.Root(again, run.Tenant) with

@@ -68,15 +68,15 @@ public sealed class StopClient
             throw new ArgumentOutOfRangeException(nameof(length), length, "A stop must last from 1 second to 366 days.");
         }
 
-        var (place, run) = target.Place is { } named ? (named, (Guid?)null) : await PlaceAsync(id, target, cancellationToken);
-        var isNew = await store.AddAsync(id, place, run, by, note, length, cancellationToken);
+        var (scope, run) = target.Scope is { } named ? (named, (Guid?)null) : await ScopeAsync(id, target, cancellationToken);
+        var isNew = await store.AddAsync(id, scope, run, by, note, length, cancellationToken);
         if (!isNew && !(await FindAsync(id, cancellationToken) is { } known && IsSame(known)))
         {
             throw new StopIdTakenException(id);
         }
 
         // After this pause the run service knows the stop, so no deadline expires, and any earlier statement holds the lock that is checked next.
-        var (pause, doubt) = (Task.Delay(KnownStops.Fresh * 1.5, time, cancellationToken), names.DoubtAsync(place, cancellationToken));
+        var (pause, doubt) = (Task.Delay(KnownStops.Fresh * 1.5, time, cancellationToken), names.DoubtAsync(scope, cancellationToken));
         await pause;
         if (await admitted.PassIntentsAsync(of: null, cancellationToken) is { Count: > 0 } held)
         {
@@ -85,23 +85,23 @@ public sealed class StopClient
             await admitted.PassIntentsAsync(held, cancellationToken);
         }
 
-        var calls = await admitted.CallsAsync(place, cancellationToken);
+        var calls = await admitted.CallsAsync(scope, cancellationToken);
         return (new StopInForce((await FindAsync(id, cancellationToken))!, calls) { Warning = await doubt }, isNew);
 
         bool IsSame(FleetStop known) =>
-            (known.Covers, known.SetBy, known.Note) == (place, by, note)
+            (known.Covers, known.SetBy, known.Note) == (scope, by, note)
             && ((known.EndsAt - known.SetAt ?? Longest * 2) - (length ?? Longest * 2)).Duration() < TimeSpan.FromSeconds(1);
     }
 
     private async Task<FleetStop?> FindAsync(Guid id, CancellationToken cancellationToken) =>
         (await store.ReadAsync(cancellationToken)).Stops.FirstOrDefault(stop => stop.Id == id);
 
-    private async Task<(string Place, Guid? RunId)> PlaceAsync(Guid id, StopTarget target, CancellationToken cancellationToken)
+    private async Task<(string Scope, Guid? RunId)> ScopeAsync(Guid id, StopTarget target, CancellationToken cancellationToken)
     {
         var run = await store.RunAsync(target.RunId, cancellationToken) ?? throw new NothingToStopException(target.RunId, status: null);
         // A repeated request for an existing stop gets the same result, even if the run has ended since.
         return await store.GoesOnAsync(run.RunId, target.WithTree, cancellationToken) || await FindAsync(id, cancellationToken) is not null
-            ? (target.WithTree ? StopPlaces.Tree(run.TransactionId) : StopPlaces.Run(run.RunId), run.RunId)
+            ? (target.WithTree ? StopScopes.Tree(run.TransactionId) : StopScopes.Run(run.RunId), run.RunId)
             : throw new NothingToStopException(target.RunId, run.Status);
     }
 

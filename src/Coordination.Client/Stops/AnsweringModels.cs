@@ -12,12 +12,12 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
 {
     private const int MaxAnswers = 200;
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
-    private readonly ConcurrentDictionary<string, (long ReadAt, IReadOnlyList<string> Places)> cache = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (long ReadAt, IReadOnlyList<string> Scopes)> cache = new(StringComparer.Ordinal);
 
     /// <summary>Whether the stopped scope covers a call with the given scopes, because the call's model responds under the stopped name.</summary>
-    public async Task<bool> CoversAsync(string stopped, string places, CancellationToken cancellationToken)
+    public async Task<bool> CoversAsync(string stopped, string scopes, CancellationToken cancellationToken)
     {
-        if (StopPlaces.ModelIn(stopped) is not { } name)
+        if (StopScopes.ModelIn(stopped) is not { } name)
         {
             return false;
         }
@@ -25,10 +25,10 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
         if (!cache.TryGetValue(name, out var known) || time.GetElapsedTime(known.ReadAt) >= CacheTime)
         {
             // Keep earlier matches: while the stop pauses the model, its responses drop out of the recent journal rows that are searched.
-            cache[name] = known = (time.GetTimestamp(), [.. (await RequestedAsync(name, cancellationToken)).Union(known.Places ?? [])]);
+            cache[name] = known = (time.GetTimestamp(), [.. (await RequestedAsync(name, cancellationToken)).Union(known.Scopes ?? [])]);
         }
 
-        return known.Places.Any(place => places.Contains(StopPlaces.Line(place), StringComparison.Ordinal));
+        return known.Scopes.Any(scope => scopes.Contains(StopScopes.Line(scope), StringComparison.Ordinal));
     }
 
     private async Task<IEnumerable<string>> RequestedAsync(string name, CancellationToken cancellationToken)
@@ -39,7 +39,7 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
                 $"""
                 SELECT DISTINCT COALESCE(substr(i.args, 1, {ModelAddress.MaxBytes}), @none)
                 FROM (SELECT run_id, effect_key FROM (SELECT run_id, effect_key, model FROM {journal} ORDER BY run_id DESC, seq DESC
-                  LIMIT {KnownNames.Lately}) AS j WHERE model = @name LIMIT {MaxAnswers}) AS o
+                  LIMIT {KnownNames.RecentRows}) AS j WHERE model = @name LIMIT {MaxAnswers}) AS o
                 JOIN {journal} AS i ON i.run_id = o.run_id AND i.effect_key = o.effect_key AND i.kind = '{JournalKind.Intent}'
                 """,
                 ("name", name, ColumnKind.Text),
@@ -49,9 +49,9 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
             cancellationToken
         );
         // A client that names neither model nor provider cannot be told from any other.
-        var places = requests.Select(requested => requested is null ? StopPlaces.Tool(StopPlaces.Models) : StopPlaces.Model(requested));
+        var scopes = requests.Select(requested => requested is null ? StopScopes.Tool(StopScopes.Models) : StopScopes.Model(requested));
         // A worker of another team, or one that starts later, may find no such response in the journal.
-        return Dated().Match(name) is { Success: true } dated ? places.Append(StopPlaces.Model(dated.Groups["model"].Value)) : places;
+        return Dated().Match(name) is { Success: true } dated ? scopes.Append(StopScopes.Model(dated.Groups["model"].Value)) : scopes;
     }
 
     [GeneratedRegex(@"^(?<model>.+)-\d{4}-?\d{2}-?\d{2}$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]

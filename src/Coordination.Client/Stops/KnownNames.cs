@@ -13,20 +13,20 @@ namespace Coordination.Workers;
 internal sealed class KnownNames(IUnitOfWorkFactory units)
 {
     /// <summary>How many of the newest rows are searched for a name.</summary>
-    public const int Lately = 20_000;
+    public const int RecentRows = 20_000;
 
     private readonly SqlDialect sql = units.Dialect;
 
     /// <summary>Returns the warning, or null if the name is known, the scope has no name to check, or the query fails.</summary>
-    public async Task<string?> DoubtAsync(string place, CancellationToken cancellationToken)
+    public async Task<string?> DoubtAsync(string scope, CancellationToken cancellationToken)
     {
-        var mark = place.IndexOf(':', StringComparison.Ordinal);
+        var mark = scope.IndexOf(':', StringComparison.Ordinal);
         if (mark < 0)
         {
             return null;
         }
 
-        var (kind, name) = (place[..mark], place[(mark + 1)..]);
+        var (kind, name) = (scope[..mark], scope[(mark + 1)..]);
         try
         {
             var (known, nobody) = kind switch
@@ -59,7 +59,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     {
         var announced = await TextsAsync($"SELECT tools FROM {sql.Table("agent_type")} WHERE tools IS NOT NULL", cancellationToken);
         var called = await TextsAsync(
-            $"SELECT DISTINCT tool FROM (SELECT tool FROM {sql.Table("effect")} ORDER BY created_at DESC LIMIT {Lately}) AS e",
+            $"SELECT DISTINCT tool FROM (SELECT tool FROM {sql.Table("effect")} ORDER BY created_at DESC LIMIT {RecentRows}) AS e",
             cancellationToken
         );
         return
@@ -68,8 +68,8 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
                 .SelectMany(tools => JsonSerializer.Deserialize<Dictionary<string, string>>(tools)!.Keys)
                 .Concat(called)
                 .Concat(await InJournalAsync("tool", $"kind = '{JournalKind.Outcome}'", cancellationToken))
-                .Select(StopPlaces.NameOfTool)
-                .Append(StopPlaces.Models)
+                .Select(StopScopes.NameOfTool)
+                .Append(StopScopes.Models)
                 .Distinct(StringComparer.Ordinal),
         ];
     }
@@ -82,7 +82,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
                 SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes}) FROM (SELECT kind, tool, args FROM {sql.Table(
                     "effect_journal"
                 )} ORDER BY run_id DESC, seq DESC
-                  LIMIT {Lately}) AS j WHERE kind = '{JournalKind.Intent}' AND tool LIKE '{StopPlaces.Models}@%' AND args IS NOT NULL
+                  LIMIT {RecentRows}) AS j WHERE kind = '{JournalKind.Intent}' AND tool LIKE '{StopScopes.Models}@%' AND args IS NOT NULL
                 """
             ),
             row => row.GetFieldValue<byte[]>(0),
@@ -96,7 +96,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
         TextsAsync(
             $"""
             SELECT DISTINCT {column} FROM (SELECT kind, tool, model FROM {sql.Table("effect_journal")} ORDER BY run_id DESC, seq DESC
-              LIMIT {Lately}) AS j WHERE {condition}
+              LIMIT {RecentRows}) AS j WHERE {condition}
             """,
             cancellationToken
         );
@@ -104,7 +104,7 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     private async Task<IReadOnlyList<string>> TenantsAsync(CancellationToken cancellationToken) =>
         [
             .. await TextsAsync(
-                $"SELECT DISTINCT tenant FROM (SELECT tenant FROM {sql.Table("run")} ORDER BY accepted_at DESC LIMIT {Lately}) AS r",
+                $"SELECT DISTINCT tenant FROM (SELECT tenant FROM {sql.Table("run")} ORDER BY accepted_at DESC LIMIT {RecentRows}) AS r",
                 cancellationToken
             ),
             Envelope.DefaultTenant,

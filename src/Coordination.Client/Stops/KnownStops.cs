@@ -21,7 +21,7 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
     private DateTimeOffset Now => known.ReadAt + time.GetElapsedTime(known.Timestamp);
 
     /// <summary>Returns the cached stop that pauses work with these scopes, if any.</summary>
-    public FleetStop? Holding(string places) => known.Stops.Count == 0 ? null : StopRules.Holding(known.Stops, places, Now);
+    public FleetStop? Holding(string scopes) => known.Stops.Count == 0 ? null : StopRules.Holding(known.Stops, scopes, Now);
 
     /// <summary>Whether the stop is in force according to the cache.</summary>
     public bool IsInForce(Guid id) => known.Stops.Any(stop => stop.Id == id && stop.IsInForce(Now));
@@ -46,7 +46,7 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
     /// <summary>
     /// Returns how long the work was paused since the given time. It refreshes the cache, which is stale after a process freeze, and uses it as it is on failure.
     /// </summary>
-    public async Task<TimeSpan> StoodAsync(string places, DateTimeOffset since)
+    public async Task<TimeSpan> PauseDurationAsync(string scopes, DateTimeOffset since)
     {
         try
         {
@@ -57,12 +57,12 @@ internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDea
             // The caller must continue, so use the cached stops.
         }
 
-        return StopRules.Stood(known.Stops, places, since, Now);
+        return StopRules.PauseDuration(known.Stops, scopes, since, Now);
     }
 
     /// <summary>A message does not reveal which stops covered it, so count all of them.</summary>
     async ValueTask<TimeSpan> IMovedDeadlines.SinceAsync(DateTimeOffset since, CancellationToken cancellationToken) =>
-        StopRules.Stood(await GetAsync(cancellationToken), since, Now);
+        StopRules.PauseDuration(await GetAsync(cancellationToken), since, Now);
 
     /// <summary>Reloads the stops, unless another caller has done so recently enough.</summary>
     /// <param name="old">The acceptable age of the cache. Zero forces a read that starts after this call.</param>

@@ -11,8 +11,8 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     private readonly string table = units.Dialect.Table("fleet_stop");
 
     /// <summary>Returns an SQL condition that is true if no stop in force covers the scopes in the given parameter.</summary>
-    public static string None(SqlDialect sql, string places) =>
-        $"NOT EXISTS (SELECT 1 FROM {sql.Table("fleet_stop")} AS h WHERE h.ended_at IS NULL AND (h.ends_at IS NULL OR h.ends_at > {sql.Now}) AND {sql.Contains(places, "h.covers")})";
+    public static string None(SqlDialect sql, string scopes) =>
+        $"NOT EXISTS (SELECT 1 FROM {sql.Table("fleet_stop")} AS h WHERE h.ended_at IS NULL AND (h.ends_at IS NULL OR h.ends_at > {sql.Now}) AND {sql.Contains(scopes, "h.covers")})";
 
     /// <summary>Returns the database clock and the latest 1,000 stops, which may affect current runs, the newest first.</summary>
     public async Task<(DateTimeOffset Now, IReadOnlyList<FleetStop> Stops)> ReadAsync(CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
     /// <summary>Inserts a stop. Returns false if the id already exists.</summary>
     public async Task<bool> AddAsync(
         Guid id,
-        string place,
+        string scope,
         Guid? runId,
         string by,
         string? note,
@@ -76,7 +76,7 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
                 """,
                 [
                     ("id", id, ColumnKind.Uuid),
-                    ("covers", StopPlaces.Line(place), ColumnKind.Text),
+                    ("covers", StopScopes.Line(scope), ColumnKind.Text),
                     ("run", runId, ColumnKind.Uuid),
                     ("by", by, ColumnKind.Text),
                     ("note", note, ColumnKind.Text),

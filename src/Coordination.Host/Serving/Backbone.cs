@@ -70,7 +70,7 @@ internal static class Backbone
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<AgentTypeReads>();
         services.AddSingleton(all => new TeamDesk(all.GetRequiredService<StoreDataSource>().Pool, all.GetRequiredService<TeamStore>()));
-        services.AddSingleton<HeldWork>();
+        services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
     }
 }

@@ -18,7 +18,7 @@ internal class Arrival(string endpoint)
     public bool IsOwn { get; init; }
 
     /// <summary>The reservation in the sender's pending commit. The handler's writes either join that commit or are discarded.</summary>
-    public virtual EarlyPlace? Early => null;
+    public virtual EarlyReservation? Early => null;
 
     /// <summary>Called when the handler's unit of work has committed, which also deleted any outbox row of the message.</summary>
     public virtual void Settled() { }

@@ -5,7 +5,7 @@ namespace Coordination.Persistence;
 /// <summary>Starts local handlers before the sender's commit, if they touch only the database and their endpoint has a free slot.</summary>
 internal sealed class EarlyHandOver(LocalEndpoints endpoints, IOptions<OutboxOptions> options) : IEarlyHandOver
 {
-    public void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyPlace?> keep)
+    public void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyReservation?> keep)
     {
         if (!options.Value.HandOver)
         {
@@ -24,13 +24,13 @@ internal sealed class EarlyHandOver(LocalEndpoints endpoints, IOptions<OutboxOpt
         // Start them only after the loop above, because a handler that joins the commit removes its message from the list.
         foreach (var (endpoint, message) in found ?? [])
         {
-            if (keep(message.MessageId) is not { } place)
+            if (keep(message.MessageId) is not { } reservation)
             {
                 return;
             }
 
             using var span = DeliverySpan.Start(message);
-            endpoint.Arrive(new EarlyDelivery(span.Carry(message), endpoint.Name, place) { IsOwn = true });
+            endpoint.Arrive(new EarlyDelivery(span.Carry(message), endpoint.Name, reservation) { IsOwn = true });
         }
     }
 }

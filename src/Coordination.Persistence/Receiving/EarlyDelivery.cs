@@ -6,17 +6,17 @@ namespace Coordination.Persistence;
 /// A message delivered to a local endpoint before its sender commits. If the handler fails or does not finish in time, it has no effect: the
 /// message is stored and delivered again.
 /// </summary>
-internal sealed class EarlyDelivery(OutgoingMessage message, string endpoint, EarlyPlace place) : Delivery(endpoint)
+internal sealed class EarlyDelivery(OutgoingMessage message, string endpoint, EarlyReservation reservation) : Delivery(endpoint)
 {
-    public override EarlyPlace Early => place;
+    public override EarlyReservation Early => reservation;
 
-    public override bool IsCurrent => place.IsOpen;
+    public override bool IsCurrent => reservation.IsOpen;
 
     public override bool IsUrgent => message.Urgent;
 
     public override Task Complete()
     {
-        place.Leave();
+        reservation.Leave();
         return Task.CompletedTask;
     }
 

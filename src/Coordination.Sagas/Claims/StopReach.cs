@@ -25,9 +25,9 @@ internal sealed record StoppableWork
 /// Determines which stops cover a piece of work. It needs no query if no stop was in force since the last check. Tenant, agent types and runs come from the work, and
 /// owners from the registry. Tool and model scopes, including those of child runs, are known only once such a call was paused.
 /// </summary>
-internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held, TimeProvider time) : IDisposable
+internal sealed class StopReach(KnownStops known, StopStore store, PausedWork held, TimeProvider time) : IDisposable
 {
-    private readonly Lately<IReadOnlyDictionary<string, string>> owners = new(time, store.OwnersAsync);
+    private readonly TimedCache<IReadOnlyDictionary<string, string>> owners = new(time, store.OwnersAsync);
 
     /// <summary>Returns the stops since the work's last accounted pause, with all its scopes; null if there were no stops.</summary>
     /// <param name="work">The work.</param>
@@ -38,22 +38,22 @@ internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held
         var all = await known.GetAsync(cancellationToken);
         if (all.Count == 0 || StopRules.Since(all, work.Since).ToList() is not [_, ..] stops)
             return null;
-        var places = StopPlaces.Of(work.Tenant, work.AgentTypes, work.RunId, work.TransactionId);
-        if (stops.Any(stop => StopPlaces.IsOwner(stop.Covers)))
+        var scopes = StopScopes.Of(work.Tenant, work.AgentTypes, work.RunId, work.TransactionId);
+        if (stops.Any(stop => StopScopes.IsOwner(stop.Covers)))
         {
             var ownerOf = await owners.GetAsync(cancellationToken);
-            places += StopPlaces.Lines(
-                work.AgentTypes.Select(type => ownerOf.GetValueOrDefault(type)).OfType<string>().Select(StopPlaces.Owner)
+            scopes += StopScopes.Lines(
+                work.AgentTypes.Select(type => ownerOf.GetValueOrDefault(type)).OfType<string>().Select(StopScopes.Owner)
             );
         }
         // Read outside the unit of work, because a read inside would exclude it from the group commit.
-        if (!stops.TrueForAll(stop => StopRules.Covers(stop, places)))
-            places += string.Concat(
+        if (!stops.TrueForAll(stop => StopRules.Covers(stop, scopes)))
+            scopes += string.Concat(
                 isTimeUp
                     ? await held.NowAsync([.. work.ClaimedAs], cancellationToken)
-                    : await held.LatelyAsync([.. work.ClaimedAs], cancellationToken)
+                    : await held.CachedAsync([.. work.ClaimedAs], cancellationToken)
             );
-        return new ReachingStops(stops, places);
+        return new ReachingStops(stops, scopes);
     }
 
     public void Dispose() => owners.Dispose();
@@ -61,14 +61,14 @@ internal sealed class StopReach(KnownStops known, StopStore store, HeldWork held
 
 /// <summary>The stops that may have paused a piece of work.</summary>
 /// <param name="Stops">The stops.</param>
-/// <param name="Places">The work's stop scopes.</param>
-internal sealed record ReachingStops(IReadOnlyList<FleetStop> Stops, string Places)
+/// <param name="Scopes">The work's stop scopes.</param>
+internal sealed record ReachingStops(IReadOnlyList<FleetStop> Stops, string Scopes)
 {
     /// <summary>Whether the work is paused now.</summary>
     public bool AreInForce(DateTimeOffset now) => Holding(now) is not null;
 
     /// <summary>Returns the stop that pauses the work, or null if none does.</summary>
-    public FleetStop? Holding(DateTimeOffset now) => StopRules.Holding(Stops, Places, now);
+    public FleetStop? Holding(DateTimeOffset now) => StopRules.Holding(Stops, Scopes, now);
 
-    public TimeSpan Stood(DateTimeOffset from, DateTimeOffset to) => StopRules.Stood(Stops, Places, from, to);
+    public TimeSpan PauseDuration(DateTimeOffset from, DateTimeOffset to) => StopRules.PauseDuration(Stops, Scopes, from, to);
 }

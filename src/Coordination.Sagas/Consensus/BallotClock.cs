@@ -33,7 +33,7 @@ internal static class BallotClock
     {
         if (stops is null || ballot.EndsAt is null)
             return ballot;
-        var stood = (long)stops.Stood(ballot.StoodUntil ?? ballot.Opening.OpenedAt, now).TotalMilliseconds;
+        var stood = (long)stops.PauseDuration(ballot.StoodUntil ?? ballot.Opening.OpenedAt, now).TotalMilliseconds;
         return Moved(ballot, stood == 0 ? null : stood) with { StoodUntil = now };
     }
 

@@ -28,7 +28,7 @@ public static class ConsensusRegistration
         builder.Services.TryAddSingleton<StopStore>();
         builder.Services.TryAddSingleton<KnownStops>();
         builder.Services.TryAddSingleton<IMovedDeadlines>(all => all.GetRequiredService<KnownStops>());
-        builder.Services.TryAddSingleton<HeldWork>();
+        builder.Services.TryAddSingleton<PausedWork>();
         builder.Services.TryAddSingleton<StopReach>();
         builder.Services.AddSingleton(services => new BallotDriver(
             new OpeningCheck(settings),

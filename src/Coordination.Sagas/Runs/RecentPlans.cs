@@ -9,9 +9,9 @@ namespace Coordination.Sagas.Runs;
 /// </summary>
 internal sealed class RecentPlans
 {
-    private const int Places = 1_024;
+    private const int Slots = 1_024;
     private const int LongestText = 8_192;
-    private readonly Kept?[] kept = new Kept?[Places];
+    private readonly Kept?[] kept = new Kept?[Slots];
 
     public static RunPlan Read(string text) => JsonSerializer.Deserialize(text, RunJson.Default.RunPlan)!;
 
@@ -20,11 +20,11 @@ internal sealed class RecentPlans
     {
         if (text.Length > LongestText)
             return Read(text);
-        ref var place = ref kept[(uint)runId.GetHashCode() % Places];
-        if (Volatile.Read(ref place) is { } known && known.Text == text)
+        ref var slot = ref kept[(uint)runId.GetHashCode() % Slots];
+        if (Volatile.Read(ref slot) is { } known && known.Text == text)
             return known.Plan;
         var plan = Read(text);
-        Volatile.Write(ref place, new Kept(text, plan));
+        Volatile.Write(ref slot, new Kept(text, plan));
         return plan;
     }
 

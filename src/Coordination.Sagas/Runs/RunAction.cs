@@ -37,7 +37,7 @@ public abstract record RunAction
     public sealed record Compensate(string StepId, int Attempt, TimeSpan Timeout) : RunAction;
 
     /// <summary>Store a command that was already sent, <see cref="Dispatch"/> or <see cref="Compensate"/>, as an open claim for any worker of its type.</summary>
-    internal sealed record Leave(RunAction Order) : RunAction;
+    internal sealed record Leave(RunAction Command) : RunAction;
 
     /// <summary>Tell the workers of an agent type to stop an attempt.</summary>
     public sealed record CancelStep(string StepId, int Attempt, string AgentType, bool Force) : RunAction;
@@ -49,7 +49,7 @@ public abstract record RunAction
     internal sealed record StopChildren(string? StepId, bool Called, bool Force) : RunAction;
 
     /// <summary>Ask an ended child run to compensate. The child notifies this run of the result.</summary>
-    internal sealed record UndoCalled(Guid RunId, string StepId) : RunAction;
+    internal sealed record CompensateChild(Guid RunId, string StepId) : RunAction;
 
     public sealed record SetTimer(RunTimer Timer, TimeSpan Delay) : RunAction;
 
@@ -87,7 +87,7 @@ public sealed record Decision
     public string? RefusalDetail { get; init; }
 
     /// <summary>Whether the decision depends on child runs that the context lacked. It may differ once they are loaded.</summary>
-    internal bool AsksForCalled { get; init; }
+    internal bool NeedsChildren { get; init; }
 }
 
 /// <summary>What a decision may know besides state and message.</summary>
@@ -98,19 +98,19 @@ public sealed record Decision
 public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Limits)
 {
     /// <summary>The state of the attempt whose timer fired.</summary>
-    internal AttemptLook Look { get; init; }
+    internal AttemptPoll Poll { get; init; }
 
     /// <summary>The child runs; null if they were not loaded.</summary>
-    internal IReadOnlyList<CalledRun>? Called { get; init; }
+    internal IReadOnlyList<ChildRun>? Called { get; init; }
 
     /// <summary>Whether the parent is compensating and has asked this run to compensate too.</summary>
-    internal bool IsUndoneWithCaller { get; init; }
+    internal bool IsCompensatedWithParent { get; init; }
 
     /// <summary>The announced contracts of the agent type whose worker could not read the input.</summary>
     internal IReadOnlyCollection<string> Contracts { get; init; } = [];
 
     /// <summary>The run's pause since its clock was last adjusted; null if it was not paused.</summary>
-    internal StoodStill? Stood { get; init; }
+    internal RunPause? Pause { get; init; }
 
     /// <summary>An upper bound on the run's deadline, regardless of its plan.</summary>
     internal DateTimeOffset? Latest { get; init; }

@@ -7,9 +7,9 @@ namespace Coordination.Sagas.Runs;
 
 /// <summary>
 /// The attempts of a run as its host sees them. Workers with the library keep them in claims (<see cref="Attempts"/>); for external workers the host keeps them
-/// in the <see cref="OrderWindow"/>.
+/// in the <see cref="CommandWindow"/>.
 /// </summary>
-internal sealed class RunAttempts(RunStore store, Attempts attempts, OrderWindow window, DatabaseClock clock)
+internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWindow window, DatabaseClock clock)
 {
     private static readonly TimeSpan MostEarly = TimeSpan.FromSeconds(2);
 
@@ -35,26 +35,26 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, OrderWindow
         var sent = kind switch
         {
             RunTimerKind.Timeout => run[due.StepId!],
-            RunTimerKind.Look => RunTimers.LookedAfter(run),
+            RunTimerKind.Look => RunTimers.NextToPoll(run),
             _ => null,
         };
         return sent is null
             ? known
             : known with
             {
-                Look = await LookAsync(work, Key(run, sent.Id, sent.Attempt, tenant), known.Now, cancellationToken),
+                Poll = await PollAsync(work, Key(run, sent.Id, sent.Attempt, tenant), known.Now, cancellationToken),
             };
     }
 
-    private async ValueTask<AttemptLook> LookAsync(
+    private async ValueTask<AttemptPoll> PollAsync(
         IUnitOfWork work,
         AttemptKey attempt,
         DateTimeOffset now,
         CancellationToken cancellationToken
     ) =>
         await attempts.AreClaimedAsync(work, attempt.AgentType, cancellationToken)
-            ? await attempts.LookAsync(work, attempt, now, cancellationToken)
-            : await window.LookAsync(work, attempt, cancellationToken);
+            ? await attempts.PollAsync(work, attempt, now, cancellationToken)
+            : await window.PollAsync(work, attempt, cancellationToken);
 
     /// <summary>Withdraws the attempts that the decision cancels, and returns those that no worker had begun.</summary>
     public async ValueTask<IReadOnlySet<(string StepId, int Attempt)>> WithdrawAsync(

@@ -5,8 +5,8 @@ namespace Coordination.Sagas.Runs;
 /// <summary>The duration of a run's pause, and the time up to which it is counted.</summary>
 /// <param name="For">The pause duration.</param>
 /// <param name="Until">The time up to which the pause is counted.</param>
-/// <param name="Rest">The minimum delay of rescheduled timers while the stop lasts, because they would have nothing to do.</param>
-internal sealed record StoodStill(TimeSpan For, DateTimeOffset Until, TimeSpan Rest);
+/// <param name="MinDelay">The minimum delay of rescheduled timers while the stop lasts, because they would have nothing to do.</param>
+internal sealed record RunPause(TimeSpan For, DateTimeOffset Until, TimeSpan MinDelay);
 
 /// <summary>Adjusts the clock of a paused run: its deadline and all its waits are extended by the pause duration.</summary>
 internal static class RunClock
@@ -30,15 +30,15 @@ internal static class RunClock
             Since = run.StoodUntil ?? run.StartedAt,
         };
 
-    public static StoodStill? Stood(RunState run, ReachingStops? stops, DateTimeOffset now)
+    public static RunPause? PauseOf(RunState run, ReachingStops? stops, DateTimeOffset now)
     {
         if (stops is null)
             return null;
         var (since, goesOn) = (run.StoodUntil ?? run.StartedAt, stops.AreInForce(now));
-        var isShort = since > now || run.DeadlineAt + stops.Stood(since, now) < now + Ahead;
+        var isShort = since > now || run.DeadlineAt + stops.PauseDuration(since, now) < now + Ahead;
         var until = goesOn && isShort ? now + Ahead : now;
-        var stood = stops.Stood(since, until);
-        return stood > TimeSpan.Zero ? new StoodStill(stood, until, goesOn ? Ahead : TimeSpan.Zero) : null;
+        var paused = stops.PauseDuration(since, until);
+        return paused > TimeSpan.Zero ? new RunPause(paused, until, goesOn ? Ahead : TimeSpan.Zero) : null;
     }
 
     private static IEnumerable<string> AgentTypes(RunState run) =>
@@ -47,13 +47,13 @@ internal static class RunClock
             .Concat(run.Plan.Steps.Select(step => step.Compensation?.AgentType).OfType<string>())
             .Distinct(StringComparer.Ordinal);
 
-    public static RunState After(RunState run, StoodStill stood)
+    public static RunState After(RunState run, RunPause paused)
     {
-        DateTimeOffset? Moved(DateTimeOffset? time) => time + stood.For;
+        DateTimeOffset? Moved(DateTimeOffset? time) => time + paused.For;
         return run with
         {
-            StoodUntil = stood.Until,
-            DeadlineAt = run.DeadlineAt + stood.For,
+            StoodUntil = paused.Until,
+            DeadlineAt = run.DeadlineAt + paused.For,
             Steps =
             [
                 .. run.Steps.Select(step =>
@@ -69,7 +69,7 @@ internal static class RunClock
                 ? null
                 : ending with
                 {
-                    StopBy = ending.StopBy + stood.For,
+                    StopBy = ending.StopBy + paused.For,
                     WindowEndsAt = Moved(ending.WindowEndsAt),
                     UndoUntil = Moved(ending.UndoUntil),
                 },

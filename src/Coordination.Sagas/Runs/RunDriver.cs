@@ -34,7 +34,7 @@ public sealed class RunDriver
         RunStore store,
         RunMail mail,
         Attempts attempts,
-        OrderWindow window,
+        CommandWindow window,
         DatabaseClock clock,
         RunMetrics metrics,
         EndsHere ends,
@@ -112,15 +112,15 @@ public sealed class RunDriver
         }
         await writer.WriteAsync(decision, before, known.Called, saga, delivery);
         if (TellsCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
-            mail.TellCaller(work, saga, cause, parent.RunId);
+            mail.NotifyParent(work, saga, cause, parent.RunId);
 
         // Few decisions depend on child runs, so these are loaded only when the rules ask for them.
         async ValueTask<Decision> DecideAsync()
         {
             var first = RunRules.Decide(before, message, known);
-            if (!first.AsksForCalled)
+            if (!first.NeedsChildren)
                 return first;
-            known = known with { Called = await store.CalledAsync(work, before.RunId, token) };
+            known = known with { Called = await store.ChildrenAsync(work, before.RunId, token) };
             return RunRules.Decide(before, message, known);
         }
     }
@@ -181,7 +181,7 @@ public sealed class RunDriver
         var (work, _, _, token) = delivery;
         var known = await ContextAsync(delivery);
         var stops = await reach.OfAsync(RunClock.Of(run, saga.Tenant, saga.TransactionId), isTimeUp: message is RunTimerDue, token);
-        known = known with { Stood = RunClock.Stood(run, stops, known.Now) };
+        known = known with { Pause = RunClock.PauseOf(run, stops, known.Now) };
         return message switch
         {
             RunTimerDue due => await attempts.OnTimerAsync(work, run, saga.Tenant, due, known, token),
@@ -191,7 +191,7 @@ public sealed class RunDriver
             },
             UndoRun when RunWriter.ParentOf(saga) is { Call: not null } caller => known with
             {
-                IsUndoneWithCaller = await store.IsUndoneWithCallerAsync(work, caller.RunId, run.RunId, token),
+                IsCompensatedWithParent = await store.IsCompensatedWithParentAsync(work, caller.RunId, run.RunId, token),
             },
             _ => known,
         };

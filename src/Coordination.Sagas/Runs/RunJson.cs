@@ -12,8 +12,8 @@ namespace Coordination.Sagas.Runs;
     Converters = [
         typeof(RunJson.KebabRunStatus),
         typeof(RunJson.KebabStepStatus),
-        typeof(RunJson.KebabUndoStanding),
-        typeof(RunJson.KebabPivotStanding),
+        typeof(RunJson.KebabCompensationState),
+        typeof(RunJson.KebabPivotState),
     ]
 )]
 [JsonSerializable(typeof(RunPlan))]
@@ -36,9 +36,9 @@ internal sealed partial class RunJson : JsonSerializerContext
     internal sealed class KebabStepStatus()
         : JsonStringEnumConverter<StepStatus>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
 
-    internal sealed class KebabUndoStanding()
-        : JsonStringEnumConverter<UndoStanding>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
+    internal sealed class KebabCompensationState()
+        : JsonStringEnumConverter<CompensationState>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
 
-    internal sealed class KebabPivotStanding()
-        : JsonStringEnumConverter<PivotStanding>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
+    internal sealed class KebabPivotState()
+        : JsonStringEnumConverter<PivotState>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
 }

@@ -8,7 +8,7 @@ using Coordination.Workers;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Turns a decision's actions into messages and timers of the unit of work, each with its envelope.</summary>
-internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attempts attempts, OrderWindow window)
+internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attempts attempts, CommandWindow window)
 {
     // Keeps the rejection itself within the message size limit.
     private const int MaxProblems = 200;
@@ -35,7 +35,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             switch (action)
             {
                 case RunAction.Dispatch or RunAction.Compensate:
-                    var sent = Order(saga, run, action, cause);
+                    var sent = Command(saga, run, action, cause);
                     if (without.Contains(sent.AgentType) && HasReferences(sent.Message))
                     {
                         work.Send(TooLarge(sent.Message, sent.AgentType, sent.Envelope));
@@ -70,9 +70,9 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                     }
                     break;
                 case RunAction.Leave left:
-                    var order = Order(saga, run, left.Order, cause);
-                    Store(work, run.RunId, left.Order);
-                    attempts.LeaveForAnyone(work, order.Message, order.AgentType, order.Envelope);
+                    var command = Command(saga, run, left.Command, cause);
+                    Store(work, run.RunId, left.Command);
+                    attempts.LeaveForAnyone(work, command.Message, command.AgentType, command.Envelope);
                     break;
                 case RunAction.CancelStep stop:
                     Send(
@@ -82,8 +82,8 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                         Step(saga, cause, stop.StepId, stop.Attempt, deadline: null)
                     );
                     break;
-                case RunAction.UndoCalled undo:
-                    UndoCalled(work, saga, run, undo, cause);
+                case RunAction.CompensateChild undo:
+                    CompensateChild(work, saga, run, undo, cause);
                     break;
                 case RunAction.OpenBallot open:
                     Send(work, Wire.BallotsEndpoint, open.Ballot, Of(saga, cause));
@@ -117,16 +117,16 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         }
     }
 
-    private static void Store(IUnitOfWork work, Guid runId, RunAction order)
+    private static void Store(IUnitOfWork work, Guid runId, RunAction command)
     {
-        if (order is not RunAction.Dispatch { Bodies: { Count: > 0 } bodies })
+        if (command is not RunAction.Dispatch { Bodies: { Count: > 0 } bodies })
             return;
         foreach (var statement in BodyStore.Insertions(work.Dialect, runId, bodies, isPayload: true))
             work.Execute(statement);
     }
 
-    private static bool HasReferences(IStepMessage order) =>
-        order switch
+    private static bool HasReferences(IStepMessage command) =>
+        command switch
         {
             ExecuteStep step => BodyReference.IsIn(step.Input),
             CompensateStep undo => BodyReference.IsIn(undo.Input) || BodyReference.IsIn(undo.Output),
@@ -134,20 +134,20 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         };
 
     /// <summary>Creates the failure reply for a command that is not sent, because an external worker would mistake a body reference for the value.</summary>
-    private static OutgoingMessage TooLarge(IStepMessage order, string agentType, Envelope envelope) =>
+    private static OutgoingMessage TooLarge(IStepMessage command, string agentType, Envelope envelope) =>
         ContractOutgoing.To(
             Wire.RunsEndpoint,
             new StepFailed
             {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
+                RunId = command.RunId,
+                StepId = command.StepId,
+                Attempt = command.Attempt,
                 Class = FailureClass.Permanent,
                 Reason = ReasonCode.ContractInvalid,
                 IncidentId = $"{envelope.MessageId:N}",
                 Detail =
                     $"The step's input is too large for a message. Agents of type '{agentType}' do not use the .NET library, so they cannot read input that is stored outside the message.",
-                Compensating = order is CompensateStep ? true : null,
+                Compensating = command is CompensateStep ? true : null,
             },
             envelope
         ) with
@@ -179,7 +179,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         );
 
     /// <summary>Fires the parent's timer for child runs, so that the parent checks this run's state.</summary>
-    public void TellCaller(IUnitOfWork work, RunSaga saga, Envelope cause, Guid caller) =>
+    public void NotifyParent(IUnitOfWork work, RunSaga saga, Envelope cause, Guid caller) =>
         work.Send(
             ContractOutgoing.To(
                 Wire.RunsEndpoint,
@@ -197,7 +197,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             )
         );
 
-    private void UndoCalled(IUnitOfWork work, RunSaga saga, RunState run, RunAction.UndoCalled undo, Envelope cause)
+    private void CompensateChild(IUnitOfWork work, RunSaga saga, RunState run, RunAction.CompensateChild undo, Envelope cause)
     {
         var why = run switch
         {
@@ -306,21 +306,26 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             : JsonSerializer.Serialize(new Dictionary<string, JsonElement>(outputs), RunJson.Default.DictionaryStringJsonElement);
     }
 
-    private (IStepMessage Message, string AgentType, Envelope Envelope) Order(RunSaga saga, RunState run, RunAction order, Envelope cause)
+    private (IStepMessage Message, string AgentType, Envelope Envelope) Command(
+        RunSaga saga,
+        RunState run,
+        RunAction command,
+        Envelope cause
+    )
     {
-        if (order is RunAction.Dispatch step)
+        if (command is RunAction.Dispatch step)
         {
             var execute = Execute(run, step);
             return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
         }
-        var undo = (RunAction.Compensate)order;
+        var undo = (RunAction.Compensate)command;
         var compensate = Undo(run, undo);
         // After this deadline the run no longer waits for the compensation.
         return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
     }
 
-    private static TimeSpan TimeOf(RunAction order) =>
-        order is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)order).Timeout;
+    private static TimeSpan TimeOf(RunAction command) =>
+        command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;
 
     private static ExecuteStep Execute(RunState run, RunAction.Dispatch step) =>
         new()

@@ -53,7 +53,7 @@ public static class RunRules
     /// </summary>
     public static Decision Decide(RunState state, IRunMessage message, RunContext context)
     {
-        var current = context.Stood is { } stood && state.IsActive ? RunClock.After(state, stood) : state;
+        var current = context.Pause is { } paused && state.IsActive ? RunClock.After(state, paused) : state;
         var turn = new RunTurn(current, context);
         switch (message)
         {

@@ -111,7 +111,7 @@ public sealed class RunSaga : SagaStateMachineInstance
         DeadlineAt = state.DeadlineAt;
         StoodUntil = state.StoodUntil;
         var contents = state.Steps.Where(StepContent.Has).ToDictionary(s => s.Id, StepContent.Of, StringComparer.Ordinal);
-        var undone = UndoneWork.Of(state);
+        var undone = CompensatedWork.Of(state);
         Status = state.Status.ToString();
         Steps = JsonSerializer.Serialize(state.Steps, RunJson.Default.ImmutableArrayStepState);
         Content = contents.Count == 0 ? null : JsonSerializer.Serialize(contents, RunJson.Default.DictionaryStringStepContent);

@@ -118,11 +118,11 @@ public sealed record RunState
     /// <summary>Whether the pivot's outcome is unknown. Compensating could be as wrong as continuing, so a person decides.</summary>
     [JsonIgnore]
     internal bool IsPivotInDoubt =>
-        Plan.Steps.Any(s => s.Pivot is true && this[s.Id].InDoubt) || Called.Any(one => one.Pivot == PivotStanding.InDoubt);
+        Plan.Steps.Any(s => s.Pivot is true && this[s.Id].InDoubt) || Called.Any(one => one.Pivot == PivotState.InDoubt);
 
     /// <summary>The child runs that are compensated with this run.</summary>
     [JsonIgnore]
-    internal ImmutableArray<CalledState> Called => Ending?.Called ?? [];
+    internal ImmutableArray<ChildState> Called => Ending?.Called ?? [];
 
     /// <summary>Returns the time after which the run no longer waits for a compensation attempt.</summary>
     internal DateTimeOffset LatestUndo(RunLimits limits) => Ending?.UndoUntil ?? Ending?.WindowEndsAt ?? DeadlineAt + limits.ExpiredWindow;
@@ -151,7 +151,7 @@ public sealed record RunEnding
 
     /// <summary>The child runs that existed when compensation began; null until they are loaded.</summary>
     [JsonInclude]
-    internal ImmutableArray<CalledState>? Called { get; init; }
+    internal ImmutableArray<ChildState>? Called { get; init; }
 
     /// <summary>When the run next polls its child runs at the latest; null while it waits for none.</summary>
     [JsonInclude]
@@ -159,11 +159,11 @@ public sealed record RunEnding
 
     /// <summary>This run's compensation state, which its parent reads. Null in runs of earlier releases.</summary>
     [JsonInclude]
-    internal UndoStanding? Standing { get; init; }
+    internal CompensationState? Standing { get; init; }
 
     /// <summary>This run's pivot state, which its parent reads. Null if the pivot is still ahead.</summary>
     [JsonInclude]
-    internal PivotStanding? Pivot { get; init; }
+    internal PivotState? Pivot { get; init; }
 }
 
 /// <summary>One step of a run.</summary>

@@ -225,7 +225,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     /// Returns the awaited child runs. Each child's pivot state includes its descendants, except below a run that is ending early, whose children may be part of a
     /// compensation. It locks the parent, so no child starts until the unit of work ends.
     /// </summary>
-    public async ValueTask<IReadOnlyList<CalledRun>> CalledAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<ChildRun>> ChildrenAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
     {
         StatementParameter id = ("run", runId, ColumnKind.Uuid);
         await LockAsync(work, id, cancellationToken);
@@ -247,7 +247,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
             row =>
                 (
                     Called: sql.ReadGuid(row, 0),
-                    Run: CalledRows.Of(
+                    Run: ChildRows.Of(
                         sql.ReadGuid(row, 1),
                         row.GetString(2),
                         row.IsDBNull(3) ? null : sql.ReadTime(row, 3),
@@ -263,7 +263,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     }
 
     /// <summary>Whether the parent has asked this run to compensate. It reads the parent's row, because any sender could have sent the request.</summary>
-    public async ValueTask<bool> IsUndoneWithCallerAsync(
+    public async ValueTask<bool> IsCompensatedWithParentAsync(
         IUnitOfWork work,
         Guid callerId,
         Guid runId,
@@ -274,7 +274,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                 $"SELECT ending FROM {sql.Table("run")} WHERE run_id = @run AND ending IS NOT NULL",
                 ("run", callerId, ColumnKind.Uuid)
             ),
-            row => CalledRows.Asks(row.GetString(0), runId),
+            row => ChildRows.Asks(row.GetString(0), runId),
             cancellationToken
         )
             is [true];

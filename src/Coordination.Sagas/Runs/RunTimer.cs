@@ -79,8 +79,8 @@ public static class RunTimers
         if (state.Ending?.LookAt is { } lookAt)
             timers[new(RunTimerKind.Called)] = lookAt;
         // An ended step keeps its poll time, so a fast run stores this timer once instead of once per step.
-        if (state.Steps.Min(step => step.LookBy) is { } look)
-            timers[new(RunTimerKind.Look)] = look;
+        if (state.Steps.Min(step => step.LookBy) is { } poll)
+            timers[new(RunTimerKind.Look)] = poll;
         foreach (var step in state.Steps)
         {
             if (KindOf(step.Status) is { } kind && !(kind == RunTimerKind.Timeout && step.LookBy is not null))
@@ -90,7 +90,7 @@ public static class RunTimers
     }
 
     /// <summary>Returns the step that <see cref="RunTimerKind.Look"/> fires for; null if that step has ended meanwhile.</summary>
-    internal static StepState? LookedAfter(RunState state) =>
+    internal static StepState? NextToPoll(RunState state) =>
         state.Steps.Where(step => step.LookBy is not null).MinBy(step => step.LookBy) is { } step && IsUnderWay(step) ? step : null;
 
     internal static bool IsUnderWay(StepState step) => step.Status is StepStatus.Dispatched or StepStatus.Compensating;
@@ -110,7 +110,7 @@ public static class RunTimers
     /// Returns the actions that leave exactly the timers of <paramref name="after"/> pending. <paramref name="fired"/> is no longer pending. A timer that existed before
     /// is rescheduled with at least the given minimum delay.
     /// </summary>
-    internal static IEnumerable<RunAction> Changes(RunState? before, RunState after, RunTimer? fired, DateTimeOffset now, TimeSpan rest)
+    internal static IEnumerable<RunAction> Changes(RunState? before, RunState after, RunTimer? fired, DateTimeOffset now, TimeSpan minDelay)
     {
         var old = before is null ? new Dictionary<RunTimer, DateTimeOffset>() : Of(before);
         var wanted = Of(after);
@@ -126,9 +126,9 @@ public static class RunTimers
             if (!old.TryGetValue(timer, out var oldDue))
                 yield return new RunAction.SetTimer(timer, delay);
             else if (timer == fired)
-                yield return new RunAction.SetTimer(timer, delay > rest ? delay : rest);
+                yield return new RunAction.SetTimer(timer, delay > minDelay ? delay : minDelay);
             else if (oldDue != due)
-                yield return new RunAction.MoveTimer(timer, delay > rest ? delay : rest);
+                yield return new RunAction.MoveTimer(timer, delay > minDelay ? delay : minDelay);
         }
     }
 }

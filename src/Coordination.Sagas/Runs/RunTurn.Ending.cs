@@ -30,7 +30,7 @@ internal sealed partial class RunTurn
             WaitForAnother(id, StepStatus.CompensationWait, reason, detail, incidentId);
             return;
         }
-        var (policy, failures) = (UndoPolicyOf(id), At(id).Failures + 1);
+        var (policy, failures) = (CompensationPolicyOf(id), At(id).Failures + 1);
         if (IsRetryable(failureClass) && failures < policy.MaxAttempts)
         {
             RetryLater(id, StepStatus.CompensationWait, policy, reason, detail, incidentId, retryAfterMs);
@@ -39,7 +39,7 @@ internal sealed partial class RunTurn
         if (IsRetryable(failureClass))
         {
             // Retry in the background: neither the other compensations nor the run's end wait for this one.
-            var pause = Milliseconds(retryAfterMs ?? 0) + UndoPause(failures - policy.MaxAttempts);
+            var pause = Milliseconds(retryAfterMs ?? 0) + CompensationBackoff(failures - policy.MaxAttempts);
             Wait(id, StepStatus.CompensationWait, pause, failures, reason, detail, incidentId);
         }
         else
@@ -55,20 +55,21 @@ internal sealed partial class RunTurn
         ContinueEnding();
     }
 
-    private RetryPolicy UndoPolicyOf(string id) => plan[id].Compensation!.Retry ?? context.Limits.DefaultRetry;
+    private RetryPolicy CompensationPolicyOf(string id) => plan[id].Compensation!.Retry ?? context.Limits.DefaultRetry;
 
     /// <summary>Whether the step's compensation has exhausted its retry policy and is being retried in the background.</summary>
-    private bool IsPutAside(StepState step) =>
-        step.Status == StepStatus.CompensationWait && step.Failures >= UndoPolicyOf(step.Id).MaxAttempts;
+    private bool IsDeferred(StepState step) =>
+        step.Status == StepStatus.CompensationWait && step.Failures >= CompensationPolicyOf(step.Id).MaxAttempts;
 
     /// <summary>Whether the step's compensation blocks the next one. Compensations run one at a time.</summary>
-    private bool IsBeingUndone(StepState step) =>
-        step.Status == StepStatus.Compensating || (step.Status == StepStatus.CompensationWait && !IsPutAside(step));
+    private bool IsBeingCompensated(StepState step) =>
+        step.Status == StepStatus.Compensating || (step.Status == StepStatus.CompensationWait && !IsDeferred(step));
 
-    private TimeSpan UndoPause(int further) => Backoff.After(further, FirstUndoPause, LastUndoPause) * (0.5 + context.Jitter / 2);
+    private TimeSpan CompensationBackoff(int further) =>
+        Backoff.After(further, FirstCompensationBackoff, MaxCompensationBackoff) * (0.5 + context.Jitter / 2);
 
-    private static readonly TimeSpan FirstUndoPause = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LastUndoPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FirstCompensationBackoff = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxCompensationBackoff = TimeSpan.FromMinutes(10);
 
     /// <summary>Ends the step's wait with a final status and a reason.</summary>
     private void Over(string id, StepStatus status, string reason, string? detail, string? incidentId) =>
@@ -132,8 +133,8 @@ internal sealed partial class RunTurn
     {
         if (run.IsTerminal)
         {
-            GiveUpUndoing();
-            EndUndoing();
+            GiveUpCompensation();
+            EndCompensation();
             return;
         }
         ForceStop();
@@ -143,15 +144,15 @@ internal sealed partial class RunTurn
     /// <summary>Ends the run early. The terminal event lists the uncompensated steps, and their compensation continues afterwards.</summary>
     private void End()
     {
-        LookAtCalled();
+        PollChildren();
         var isLeft =
             !run.PivotPassed
             && (
                 run.Steps.Any(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait)
-                || NextToUndo() is not null
-                || run.Called.Any(one => one.HoldsOthers() || one.Standing == UndoStanding.TriedOn)
+                || NextToCompensate() is not null
+                || run.Called.Any(one => one.HoldsOthers() || one.Standing == CompensationState.TriedOn)
             );
-        var hasFailed = HasFailedToUndo;
+        var hasFailed = HasFailedToCompensate;
         if (hasFailed || (isLeft && run.Ending!.Outcome == RunStatus.Failed))
             run = run with { Reason = ReasonCode.CompensationFailed };
         Finish(hasFailed ? RunStatus.Failed : OutcomeSoFar);
@@ -165,11 +166,11 @@ internal sealed partial class RunTurn
     private RunStatus OutcomeSoFar =>
         run is { PivotPassed: true, Ending.Outcome: RunStatus.Failed } ? RunStatus.Partial : run.Ending!.Outcome;
 
-    private bool HasFailedToUndo =>
+    private bool HasFailedToCompensate =>
         run.Steps.Any(s => s.Status == StepStatus.CompensationFailed)
-        || (!run.PivotPassed && run.Called.Any(one => one.Standing == UndoStanding.Left));
+        || (!run.PivotPassed && run.Called.Any(one => one.Standing == CompensationState.Left));
 
-    private void GiveUpUndoing()
+    private void GiveUpCompensation()
     {
         // A compensation attempt in flight is not cancelled, because late compensation is better than none. Its result is recorded as stale.
         foreach (var step in run.Steps.Where(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait))
@@ -189,7 +190,7 @@ internal sealed partial class RunTurn
             );
             Record(HistoryEvents.CompensationFailed, step.Id, step.Attempt, [("reason", ReasonCode.DeadlineExceeded)]);
         }
-        GiveUpCalled();
+        GiveUpChildren();
     }
 
     private void BeginEnding(RunStatus outcome, string reason, string? requestedBy, TimeSpan grace, string? failedStep = null)
@@ -254,19 +255,19 @@ internal sealed partial class RunTurn
     /// <summary>Continues an early end: waits for running steps, or else compensates the latest work, or else finishes.</summary>
     private void ContinueEnding()
     {
-        if (run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingUndone(s)))
+        if (run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingCompensated(s)))
             return;
         var wasInDoubt = run.IsPivotInDoubt;
-        LookAtCalled();
+        PollChildren();
         // Whether a child run passes its pivot is known only when it has ended. Compensate nothing before that.
         if (!run.PivotPassed && run.Called.Any(one => one.HoldsOthers()))
             return;
         if (run.IsTerminal)
         {
             if (run.IsPivotInDoubt && !wasInDoubt)
-                EndUndoing();
+                EndCompensation();
             else
-                GoOnUndoing();
+                ContinueCompensation();
             return;
         }
         if (run.PivotPassed)
@@ -279,7 +280,7 @@ internal sealed partial class RunTurn
             run = run with { Reason = ReasonCode.InDoubt };
             Finish(run.Ending!.Outcome);
         }
-        else if (NextToUndo() is { } next)
+        else if (NextToCompensate() is { } next)
         {
             run = run with { Status = RunStatus.Compensating };
             Undo(next);
@@ -319,14 +320,15 @@ internal sealed partial class RunTurn
                     SentAt = context.Now,
                     WaitEndsAt = run.LatestUndo(context.Limits),
                     LookAt = null,
-                    LookBy = FirstLook(timeout),
+                    LookBy = FirstPoll(timeout),
                 }
         );
-        actions.Add(UndoOrder(sent));
+        actions.Add(CompensateCommand(sent));
         Record(HistoryEvents.StepCompensating, id, sent.Attempt);
     }
 
-    private RunAction.Compensate UndoOrder(StepState step) => new(step.Id, step.Attempt, TimeoutOf(plan[step.Id].Compensation!.TimeoutMs));
+    private RunAction.Compensate CompensateCommand(StepState step) =>
+        new(step.Id, step.Attempt, TimeoutOf(plan[step.Id].Compensation!.TimeoutMs));
 
     private const string NotBegun = "no worker had started it";
 
@@ -335,28 +337,28 @@ internal sealed partial class RunTurn
     private int UndoBytes(string id, CompensationPlan undo) =>
         JsonSize.AsSent(undo.Input ?? StepInput.Resolve(plan[id], Outputs()).Input) + JsonSize.AsSent(At(id).Output);
 
-    private bool IsToUndo(StepState step) => step.Status == StepStatus.Done && plan[step.Id].Compensation is not null;
+    private bool NeedsCompensation(StepState step) => step.Status == StepStatus.Done && plan[step.Id].Compensation is not null;
 
     /// <summary>Returns the next work to compensate, the latest first. A step's own work comes before its child runs.</summary>
-    private (StepState Step, CalledState? Called)? NextToUndo()
+    private (StepState Step, ChildState? Called)? NextToCompensate()
     {
         var called = run
-            .Called.Where(one => one.Standing == UndoStanding.Done)
+            .Called.Where(one => one.Standing == CompensationState.Done)
             .OrderByDescending(one => one.EndedAt)
             .ToLookup(one => one.StepId);
         // A step that has not completed counts as the latest.
         var last = run
-            .Steps.Where(s => IsToUndo(s) || called.Contains(s.Id))
+            .Steps.Where(s => NeedsCompensation(s) || called.Contains(s.Id))
             .OrderByDescending(s => s.CompletedAs ?? int.MaxValue)
             .ThenByDescending(s => s.EndedAt)
             .FirstOrDefault();
-        return last is null ? null : (last, IsToUndo(last) ? null : called[last.Id].First());
+        return last is null ? null : (last, NeedsCompensation(last) ? null : called[last.Id].First());
     }
 
-    private void Undo((StepState Step, CalledState? Called) next)
+    private void Undo((StepState Step, ChildState? Called) next)
     {
         if (next.Called is { } called)
-            UndoCalled(called);
+            CompensateChild(called);
         else
             Compensate(next.Step.Id);
     }

@@ -12,7 +12,7 @@ internal sealed partial class RunTurn
         run = run with { Status = outcome, EndedAt = context.Now };
         var done = Ids(s => s.CompletedAs is not null && s.Status != StepStatus.Compensated);
         var missing = Ids(s => s.CompletedAs is null && !IsOneOfSeveral(s));
-        var undone = UndoneWork.Of(run);
+        var undone = CompensatedWork.Of(run);
         Publish(
             outcome switch
             {

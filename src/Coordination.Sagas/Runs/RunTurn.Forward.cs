@@ -183,30 +183,30 @@ internal sealed partial class RunTurn
     /// </summary>
     private void TimedOut(StepState step)
     {
-        var look = context.Look;
+        var poll = context.Poll;
         var compensating = step.Status == StepStatus.Compensating;
-        switch (look.Place)
+        switch (poll.State)
         {
-            case AttemptPlace.Queued:
-                actions.Add(new RunAction.Leave(compensating ? UndoOrder(step) : Order(step, Input(step.Id).Input!.Value)));
+            case AttemptState.Queued:
+                actions.Add(new RunAction.Leave(compensating ? CompensateCommand(step) : Command(step, Input(step.Id).Input!.Value)));
                 LookAgain(step, context.Now + context.Limits.LookAgain);
                 break;
-            case AttemptPlace.Claimed:
+            case AttemptState.Claimed:
                 LookAgain(step, context.Now + context.Limits.LookAgain);
                 break;
-            case AttemptPlace.Over when look.Since < context.Limits.LookAgain:
-                LookAgain(step, context.Now + context.Limits.LookAgain - look.Since);
+            case AttemptState.Over when poll.Since < context.Limits.LookAgain:
+                LookAgain(step, context.Now + context.Limits.LookAgain - poll.Since);
                 break;
-            case AttemptPlace.Over:
+            case AttemptState.Over:
                 AnswerLost(step, compensating);
                 break;
-            case AttemptPlace.Held:
+            case AttemptState.Held:
                 LookAgain(step, context.Now + context.Limits.LookAgain);
                 break;
-            case AttemptPlace.Sent when look.Until > context.Now:
-                LookAgain(step, look.Until.Value);
+            case AttemptState.Sent when poll.Until > context.Now:
+                LookAgain(step, poll.Until.Value);
                 break;
-            case AttemptPlace.Unknown when step.SentAt + TimeOf(step) + context.Limits.QueueAllowance is { } end && end > context.Now:
+            case AttemptState.Unknown when step.SentAt + TimeOf(step) + context.Limits.QueueAllowance is { } end && end > context.Now:
                 LookAgain(step, end);
                 break;
             default:
@@ -224,9 +224,9 @@ internal sealed partial class RunTurn
     }
 
     /// <summary>Polls one attempt. If another is due, the timer fires again immediately.</summary>
-    private void LookAfterFirst()
+    private void PollFirst()
     {
-        var first = RunTimers.LookedAfter(run);
+        var first = RunTimers.NextToPoll(run);
         foreach (var ended in run.Steps.Where(step => step.LookBy is not null && !RunTimers.IsUnderWay(step)))
             Update(ended.Id, s => s with { LookBy = null });
         if (first is not null)
@@ -242,7 +242,7 @@ internal sealed partial class RunTurn
     /// <summary>Handles a lost result. The step did not fail, so it resumes from its journal regardless of the retry policy, a limited number of times.</summary>
     private void AnswerLost(StepState step, bool compensating)
     {
-        if (context.Look.Parked is { } parked)
+        if (context.Poll.Parked is { } parked)
             Unanswered(step.Id, compensating, FailureClass.Permanent, parked.Reason, parked.Detail);
         else if (step.Failures + 1 < MostLost && (compensating || run.Ending is null))
             RetryLater(
@@ -303,16 +303,16 @@ internal sealed partial class RunTurn
                     SentAt = context.Now,
                     WaitEndsAt = run.DeadlineAt,
                     LookAt = null,
-                    LookBy = FirstLook(timeout),
+                    LookBy = FirstPoll(timeout),
                 }
         );
-        actions.Add(Order(sent, resolved.Input!.Value));
+        actions.Add(Command(sent, resolved.Input!.Value));
         Record(HistoryEvents.StepDispatched, id, sent.Attempt);
     }
 
     private StepInputResult Input(string id) => StepInput.Resolve(plan[id], Outputs());
 
-    private RunAction.Dispatch Order(StepState step, JsonElement input)
+    private RunAction.Dispatch Command(StepState step, JsonElement input)
     {
         var (light, bodies) = Light(input);
         return new RunAction.Dispatch(step.Id, step.Attempt, light, TimeLeft(step.Id), step.Answers, step.Decision) { Bodies = bodies };
@@ -340,7 +340,7 @@ internal sealed partial class RunTurn
     // No attempt outlives its run.
     private TimeSpan TimeLeft(string id) => Earlier(context.Now + TimeoutOf(plan[id].TimeoutMs), run.DeadlineAt) - context.Now;
 
-    private DateTimeOffset FirstLook(TimeSpan timeout) =>
+    private DateTimeOffset FirstPoll(TimeSpan timeout) =>
         Earlier(context.Now + timeout + context.Limits.QueueAllowance, context.Now + context.Limits.LookAgain);
 
     private bool IsMovable(StepState step) =>

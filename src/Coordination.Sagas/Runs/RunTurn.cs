@@ -21,15 +21,15 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
     public Decision Decide(RunState? before)
     {
         if (refusal is null)
-            TellCaller();
-        actions.AddRange(RunTimers.Changes(before, run, fired, context.Now, context.Stood?.Rest ?? TimeSpan.Zero));
+            NotifyParent();
+        actions.AddRange(RunTimers.Changes(before, run, fired, context.Now, context.Pause?.MinDelay ?? TimeSpan.Zero));
         return new Decision
         {
             Next = run,
             Actions = actions,
             Refusal = refusal,
             RefusalDetail = refusalDetail,
-            AsksForCalled = asksForCalled,
+            NeedsChildren = needsChildren,
         };
     }
 
@@ -109,7 +109,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         // The timer became obsolete in transit: the event it waited for has happened.
         if (!RunTimers.Of(run).TryGetValue(timer, out var at))
             return;
-        if (context.Stood is not null && at > context.Now)
+        if (context.Pause is not null && at > context.Now)
         {
             // The run was paused meanwhile, so reschedule the timer.
             fired = timer;
@@ -137,14 +137,14 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 TimedOut(At(due.StepId!));
                 break;
             case RunTimerKind.Look:
-                LookAfterFirst();
+                PollFirst();
                 break;
             case RunTimerKind.Retry when At(due.StepId!).Status == StepStatus.RetryWait:
                 Dispatch(due.StepId!);
                 Advance();
                 break;
-            case RunTimerKind.Retry when IsPutAside(At(due.StepId!)) && run.Steps.Any(IsBeingUndone):
-                Update(due.StepId!, s => s with { WaitEndsAt = context.Now + FirstUndoPause });
+            case RunTimerKind.Retry when IsDeferred(At(due.StepId!)) && run.Steps.Any(IsBeingCompensated):
+                Update(due.StepId!, s => s with { WaitEndsAt = context.Now + FirstCompensationBackoff });
                 break;
             case RunTimerKind.Retry:
                 Compensate(due.StepId!);

@@ -24,7 +24,7 @@ internal sealed class RunWriter(
     public async ValueTask WriteAsync(
         Decision decision,
         RunState? before,
-        IReadOnlyList<CalledRun>? called,
+        IReadOnlyList<ChildRun>? called,
         RunSaga saga,
         RunDelivery delivery
     )

@@ -35,14 +35,14 @@ public static class RunsRegistration
         builder.Services.TryAddSingleton<StopStore>();
         builder.Services.TryAddSingleton<KnownStops>();
         builder.Services.TryAddSingleton<IMovedDeadlines>(all => all.GetRequiredService<KnownStops>());
-        builder.Services.TryAddSingleton<HeldWork>();
+        builder.Services.TryAddSingleton<PausedWork>();
         builder.Services.TryAddSingleton<StopReach>();
         builder.Services.AddSingleton(services => new Attempts(
             services.GetRequiredService<IUnitOfWorkFactory>(),
             () => LocalAgentTypes(services, agent => agent.TakesClaims),
             services.GetRequiredService<TimeProvider>()
         ));
-        builder.Services.AddSingleton<OrderWindow>();
+        builder.Services.AddSingleton<CommandWindow>();
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),
             new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true)),
@@ -50,10 +50,10 @@ public static class RunsRegistration
                 services.GetRequiredService<EnvelopeFactory>(),
                 settings.ToLimits(),
                 services.GetRequiredService<Attempts>(),
-                services.GetRequiredService<OrderWindow>()
+                services.GetRequiredService<CommandWindow>()
             ),
             services.GetRequiredService<Attempts>(),
-            services.GetRequiredService<OrderWindow>(),
+            services.GetRequiredService<CommandWindow>(),
             services.GetRequiredService<DatabaseClock>(),
             services.GetRequiredService<RunMetrics>(),
             services.GetRequiredService<EndsHere>(),

@@ -162,8 +162,8 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         var request = new CommitRequest(member, changes.AreUnhurried);
         try
         {
-            var follows = inbox?.Early is CommitPlace place
-                ? await JoinAsync(request, place).ConfigureAwait(false)
+            var follows = inbox?.Early is CommitReservation reservation
+                ? await JoinAsync(request, reservation).ConfigureAwait(false)
                 : held?.Behind is { } before && request.TryFollow(before);
             if (!follows)
             {
@@ -171,7 +171,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
             }
 
             held?.Offer(request);
-            store.Early?.Begin(changes.Messages, message => request.Expect() ? new CommitPlace(request, message) : null);
+            store.Early?.Begin(changes.Messages, message => request.Expect() ? new CommitReservation(request, message) : null);
             inbox?.Early?.Leave();
             if (!follows)
             {
@@ -199,14 +199,14 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     }
 
     /// <summary>Joins the commit of the message's sender, or throws.</summary>
-    private async ValueTask<bool> JoinAsync(CommitRequest request, CommitPlace place)
+    private async ValueTask<bool> JoinAsync(CommitRequest request, CommitReservation reservation)
     {
-        if (held?.Behind is { } before && !place.IsWith(before))
+        if (held?.Behind is { } before && !reservation.IsWith(before))
         {
             await AfterTheOneBeforeAsync().ConfigureAwait(false);
         }
 
-        return place.TryJoin(request) ? true : throw new GuardFailedException(PostgresGroups.NotThere);
+        return reservation.TryJoin(request) ? true : throw new GuardFailedException(PostgresGroups.NotThere);
     }
 
     /// <summary>Throws for a message whose sender has not committed, because its handler cannot use a separate transaction.</summary>

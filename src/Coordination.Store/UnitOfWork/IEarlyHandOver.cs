@@ -7,5 +7,5 @@ internal interface IEarlyHandOver
     /// <summary>Passes messages to endpoints that can start immediately. Never blocks and never throws.</summary>
     /// <param name="messages">The messages to be sent after the commit.</param>
     /// <param name="keep">Makes a reservation in the commit for a message's handler. Returns null if it is too late.</param>
-    void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyPlace?> keep);
+    void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyReservation?> keep);
 }

@@ -78,7 +78,7 @@ public readonly record struct InboxKey(Guid ConsumerId, Guid MessageId)
     public long? HandedOver { get; init; }
 
     /// <summary>The reservation in the sender's transaction, if the message is handled before the sender commits.</summary>
-    internal EarlyPlace? Early { get; init; }
+    internal EarlyReservation? Early { get; init; }
 }
 
 /// <summary>Creates units of work.</summary>

@@ -4,7 +4,7 @@ namespace Coordination.Persistence;
 /// length, so a full hash would cost more than the comparison.</summary>
 internal sealed class StatementTexts : IEqualityComparer<string>
 {
-    private const int Looks = 8;
+    private const int Samples = 8;
 
     public static readonly StatementTexts Comparer = new();
 
@@ -13,9 +13,9 @@ internal sealed class StatementTexts : IEqualityComparer<string>
     public int GetHashCode(string obj)
     {
         var hash = obj.Length;
-        for (var i = 1; i <= Looks && obj.Length > 0; i++)
+        for (var i = 1; i <= Samples && obj.Length > 0; i++)
         {
-            hash = (hash * 31) + obj[(obj.Length - 1) * i / Looks];
+            hash = (hash * 31) + obj[(obj.Length - 1) * i / Samples];
         }
 
         return hash;

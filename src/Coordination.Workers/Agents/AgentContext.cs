@@ -279,7 +279,7 @@ public abstract partial class AgentContext
             () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension)
         );
 
-    internal StepCalls? Calls { get; init; }
+    internal ChildRuns? Calls { get; init; }
 
     internal EffectSession? Effects { get; init; }
 

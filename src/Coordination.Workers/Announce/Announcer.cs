@@ -78,7 +78,7 @@ internal sealed class Announcer(
                 Tools =
                     agent.Options.Tools.Count == 0
                         ? null
-                        : agent.Options.Tools.ToDictionary(tool => tool.Key, tool => Words.Of(tool.Value), StringComparer.Ordinal),
+                        : agent.Options.Tools.ToDictionary(tool => tool.Key, tool => EnumNames.Of(tool.Value), StringComparer.Ordinal),
                 // Empty limits are sent explicitly, because an earlier version of the agent may have announced some.
                 Calls = agent.Options.Calls ?? new CallLimits(),
             };

@@ -9,9 +9,9 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     public async Task SucceededAsync<T>(PlannedCall call, T result, CallNotes<T>? notes, TimeSpan took)
     {
         var intent = call.Intent;
-        Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
+        Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
         var status = intent.Tool.VerifiedWithin is null ? EffectStatus.Succeeded : EffectStatus.Accepted;
-        await RecordAsync(call, EffectResult.Keep(journal.Outcome(intent, status), result, notes), took);
+        await RecordAsync(call, ResultSerializer.Keep(journal.Outcome(intent, status), result, notes), took);
         settings.Metrics.ModelAnswered(call.Outcome!);
         if (call.Number > 1)
         {
@@ -19,7 +19,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         }
 
         settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
-        Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoRecorded : Failpoints.EffectRecorded);
+        Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoRecorded : Failpoints.EffectRecorded);
     }
 
     private async Task RecordAsync(PlannedCall call, JournalRecord outcome, TimeSpan took)
@@ -126,9 +126,9 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
 
     private TimeSpan DelayAfter(EffectTool tool, int failed, int calls, TimeSpan? retryAfter)
     {
-        var plan = (settings.Order as CarryOutOrder)?.Retry;
+        var plan = (settings.Command as ExecuteCommand)?.Retry;
         var isBeforeLast =
-            failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Order.Compensating && !tool.FailsFast;
+            failed == tool.MostCalls - 1 && plan is null && retryAfter is null && !settings.Command.Compensating && !tool.FailsFast;
         return RetryDelays.After(retryAfter is null ? failed : calls, retryAfter, settings.Jitter(), plan)
             + (isBeforeLast ? RetryDelays.BeforeLast(settings.OutageAllowance, settings.Jitter()) : TimeSpan.Zero);
     }

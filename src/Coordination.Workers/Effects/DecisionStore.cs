@@ -17,7 +17,7 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
     private readonly string uses = units.Dialect.Table("decision_use");
     private bool exists;
 
-    public async Task<(BallotDecision? Decision, DecisionUse? Use)> FindAsync(Guid ballotId, CancellationToken cancellationToken)
+    public async Task<(StoredDecision? Decision, DecisionUse? Use)> FindAsync(Guid ballotId, CancellationToken cancellationToken)
     {
         if (!await ExistsAsync(cancellationToken))
         {
@@ -38,7 +38,7 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
                 (
                     row.IsDBNull(0)
                         ? null
-                        : new BallotDecision(
+                        : new StoredDecision(
                             row.GetString(0),
                             row.GetString(1),
                             row.IsDBNull(2) ? null : row.GetString(2),
@@ -58,7 +58,7 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
     }
 
     /// <summary>
-    /// Consumes the decision for this effect in the unit of work. The statement repeats the conditions of <see cref="DecisionRules"/>, so that it
+    /// Consumes the decision for this effect in the unit of work. The statement repeats the conditions of <see cref="DecisionGateRules"/>, so that it
     /// catches any change between the check and the commit. Of two concurrent effects, one waits for the other and is refused.
     /// </summary>
     public void Redeem(IUnitOfWork work, StepClaim claim, EffectIntent intent) =>
@@ -75,11 +75,11 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
                 ("tenant", claim.Envelope.Tenant, ColumnKind.Text),
                 ("option", intent.Decision.Option, ColumnKind.Text),
                 ("args_hash", Convert.FromHexString(intent.ArgsHash), ColumnKind.Bytes),
-                ("tier", intent.Tool.Tier ?? DecisionRules.LowestTier, ColumnKind.Text),
+                ("tier", intent.Tool.Tier ?? DecisionGateRules.LowestTier, ColumnKind.Text),
                 ("policy", intent.Tool.Policy, ColumnKind.Text),
                 ("key", intent.Key, ColumnKind.Text),
-                ("run", claim.Order.RunId, ColumnKind.Uuid),
-                ("step", claim.Order.StepId, ColumnKind.Text)
+                ("run", claim.Command.RunId, ColumnKind.Uuid),
+                ("step", claim.Command.StepId, ColumnKind.Text)
             )
             {
                 MustAffect = Refused,

@@ -104,7 +104,7 @@ internal sealed class EffectCalls(
     )
     {
         var intent = planned.Intent;
-        Failpoint.Hit(settings.Order.Compensating ? Failpoints.UndoIntended : Failpoints.EffectIntended);
+        Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoIntended : Failpoints.EffectIntended);
         if (Failpoint.IsBroken(PlantedBugs.OutcomeBeforeCall))
         {
             await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Succeeded));
@@ -147,7 +147,7 @@ internal sealed class EffectCalls(
                 ExceptionDispatchInfo.Throw(signal);
             }
 
-            if (scope.IsRepeatable && intent.IsKept && StepRest.PutOff(error) is not null)
+            if (scope.IsRepeatable && intent.IsKept && StepBackoff.BackoffIn(error) is not null)
             {
                 // A nested call backs off. This one has not failed, and is repeated with the same key when the step resumes.
                 throw;
@@ -162,7 +162,7 @@ internal sealed class EffectCalls(
         journal.Record(JournalKind.Intent, intent) with
         {
             Args = intent.Args.Length <= MostArgs ? intent.Args : null,
-            CallPlaces = intent.CallPlaces,
+            CallScopes = intent.CallScopes,
             Detail = NestedEffects.Detail(
                 intent.Decision is { } decision ? $"allowed by ballot {decision.BallotId}: {decision.Option}" : null,
                 EffectScope.Current

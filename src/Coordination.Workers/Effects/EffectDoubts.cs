@@ -39,7 +39,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
             _ => EffectStatus.InDoubt,
         };
         var outcome = journal.Outcome(intent, status);
-        outcome = answer is ProbeAnswer<T>.Happened happened ? EffectResult.Keep(outcome, happened.Result, notes: null) : outcome;
+        outcome = answer is ProbeAnswer<T>.Happened happened ? ResultSerializer.Keep(outcome, happened.Result, notes: null) : outcome;
         await ledger.SettleAsync(
             intent,
             outcome with
@@ -101,7 +101,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         var left =
             known.EndedAt
             ?? (
-                known.CalledBy.Attempt == settings.Order.Attempt
+                known.CalledBy.Attempt == settings.Command.Attempt
                     ? Later(known.CalledAt, ledger.BegunAt)
                     : Later(known.CalledAt + tool.Timeout, ledger.BegunAt)
             );

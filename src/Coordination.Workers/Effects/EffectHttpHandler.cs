@@ -94,8 +94,8 @@ public sealed class EffectHttpHandler : DelegatingHandler
     /// <summary>Removes <c>Retry-After</c> from the response and returns it. The effect honors it; an SDK would sleep inside the call.</summary>
     private static TimeSpan? Taken(HttpResponseHeaders headers)
     {
-        var wish = TargetWishes.Of(headers);
-        TargetWishes.Remove(headers);
-        return wish;
+        var hint = RetryAfterHints.Of(headers);
+        RetryAfterHints.Remove(headers);
+        return hint;
     }
 }

@@ -35,7 +35,7 @@ internal sealed record EffectIntent
     public bool IsKept { get; init; } = true;
 
     /// <summary>The stop scopes of this call, to be appended to those of its step.</summary>
-    public string CallPlaces => StopPlaces.OfCall(Tool.Id, Args);
+    public string CallScopes => StopScopes.OfCall(Tool.Id, Args);
 
     /// <summary>What a model is asked for; null for a tool.</summary>
     public ModelCall? Model { get; init; }

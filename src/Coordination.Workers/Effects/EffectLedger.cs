@@ -10,7 +10,7 @@ internal sealed class EffectLedger(
     SessionSettings settings,
     StepJournal journal,
     TakenValues values,
-    KeptValues kept,
+    Checkpoints kept,
     QuestionIds questions,
     Fallbacks fallbacks,
     StepFailures failures

@@ -58,7 +58,7 @@ internal static class EffectRules
         {
             EffectStatus.Succeeded => EffectMove.Replay,
             EffectStatus.Failed or EffectStatus.GivenUp => EffectMove.Refuse,
-            EffectStatus.NotDone when known.Failures >= intent.Tool.MostCalls || IsForGood(known.Code) => EffectMove.Refuse,
+            EffectStatus.NotDone when known.Failures >= intent.Tool.MostCalls || IsPermanent(known.Code) => EffectMove.Refuse,
             EffectStatus.Retryable or EffectStatus.NotDone => EffectMove.Call,
             EffectStatus.InDoubt => EffectMove.Park,
             EffectStatus.Accepted => canProbe ? EffectMove.Probe : EffectMove.Park,
@@ -80,10 +80,10 @@ internal static class EffectRules
 
     /// <summary>Whether a call with an unknown outcome may be retried unchanged.</summary>
     public static bool MayRepeat(EffectTool tool, string? code, int failures) =>
-        tool.Class is EffectClass.Idempotent or EffectClass.Keyed && failures < tool.MostCalls && !IsForGood(code);
+        tool.Class is EffectClass.Idempotent or EffectClass.Keyed && failures < tool.MostCalls && !IsPermanent(code);
 
     /// <summary>Whether a retry would fail the same way, as with a bug in the call or an unreadable response.</summary>
-    private static bool IsForGood(string? code) => code is ReasonCode.NonRetryable or ReasonCode.ContractInvalid;
+    private static bool IsPermanent(string? code) => code is ReasonCode.NonRetryable or ReasonCode.ContractInvalid;
 
     /// <summary>
     /// Returns the stricter of the class recorded with the call and the class declared now. Relaxing a class later must not repeat a call that was

@@ -17,7 +17,7 @@ internal sealed class EffectSession
     private readonly EffectLedger ledger;
     private readonly EffectCalls calls;
     private readonly EffectDoubts doubts;
-    private readonly CallsUnderWay underWay = new();
+    private readonly CallsInFlight underWay = new();
     private readonly ReplayGuard replay;
 
     public EffectSession(SessionSettings settings, IEffectJournal records)
@@ -30,7 +30,7 @@ internal sealed class EffectSession
         Failures = new StepFailures(journal, Fallbacks);
         Swallowed = new SwallowedFailures(Failures);
         Models = new ModelSpending(settings, journal, Failures);
-        Kept = new KeptValues(journal, Suspension);
+        Kept = new Checkpoints(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
         ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Fallbacks, Failures);
         calls = new EffectCalls(settings, journal, ledger, Failures, Suspension);
@@ -51,7 +51,7 @@ internal sealed class EffectSession
 
     public TakenValues Values { get; }
 
-    public KeptValues Kept { get; }
+    public Checkpoints Kept { get; }
 
     public StepFailures Failures { get; }
 
@@ -85,8 +85,8 @@ internal sealed class EffectSession
     /// <inheritdoc cref="StepJournal.FlushAsync"/>
     public Task FlushAsync() => journal.FlushAsync();
 
-    /// <inheritdoc cref="StepRest.After"/>
-    public Wait.Backoff? BackoffAfter(Exception error, AgentOptions options) => StepRest.After(error, options, settings, journal.Now);
+    /// <inheritdoc cref="StepBackoff.After"/>
+    public Wait.Backoff? BackoffAfter(Exception error, AgentOptions options) => StepBackoff.After(error, options, settings, journal.Now);
 
     public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
         SuspendableAsync(async () =>
@@ -96,7 +96,7 @@ internal sealed class EffectSession
         });
 
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
-        EffectIntent.Of(tool.Under(settings.Order), args, settings.Tenant, settings.Order.RunId, StepOfKeys, decision);
+        EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision);
 
     /// <summary>Performs an effect, or replays its recorded result.</summary>
     public Task<T> PerformAsync<T>(
@@ -139,15 +139,15 @@ internal sealed class EffectSession
         Swallowed.ThrowIfEarlierInTurn();
         replay.Requested(intent.Key);
         // Runs to its end even if the attempt is cancelled: the call gets the token, and its outcome must be recorded.
-        Task<EffectState> CarryOut() => SuspendableAsync(() => CarryOutAsync(intent, call, probe, notes, settings.Stop));
+        Task<EffectState> Execute() => SuspendableAsync(() => ExecuteAsync(intent, call, probe, notes, settings.Stop));
         try
         {
             Fallbacks.ThrowIfTaken(intent, Failures);
-            var state = await underWay.JoinAsync(intent, () => Suspension.Activity.TrackAsync(intent.Key, CarryOut));
+            var state = await underWay.JoinAsync(intent, () => Suspension.Activity.TrackAsync(intent.Key, Execute));
             replay.Received(state);
             return await ResultOfAsync<T>(intent, state);
         }
-        catch (EffectFailure failure) when (StepRest.PutOff(failure) is not null)
+        catch (EffectFailure failure) when (StepBackoff.BackoffIn(failure) is not null)
         {
             Swallowed.Note(failure);
             throw;
@@ -171,7 +171,7 @@ internal sealed class EffectSession
         }
     }
 
-    private async Task<EffectState> CarryOutAsync<T>(
+    private async Task<EffectState> ExecuteAsync<T>(
         EffectIntent intent,
         Func<string, CancellationToken, Task<T>> call,
         Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe,
@@ -281,7 +281,9 @@ internal sealed class EffectSession
         // Repeating a model call is harmless but costs money, so it has an intent, but no effect row to exclude other workers.
         new()
         {
-            Tool = new EffectTool(StopPlaces.Models, EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(settings.Order),
+            Tool = new EffectTool(StopScopes.Models, EffectClass.Pure) { Backend = backend, Timeout = ModelTimeout }.Under(
+                settings.Command
+            ),
             Args = asked,
             ArgsHash = key.PromptHash,
             Key = key.Value,
@@ -289,10 +291,10 @@ internal sealed class EffectSession
         };
 
     private string KeyOf(string tool, ReadOnlySpan<string> scope) =>
-        EffectKey.Of(settings.Tenant, settings.Order.RunId, StepOfKeys, tool, scope);
+        EffectKey.Of(settings.Tenant, settings.Command.RunId, StepOfKeys, tool, scope);
 
     // A compensation's effects have different keys than the step's own.
     private string StepOfKeys =>
-        (settings.Order.Compensating ? settings.Order.StepId + "~undo" : settings.Order.StepId)
-        + (Failpoint.IsBroken(PlantedBugs.KeyWithAttempt) ? $"#{settings.Order.Attempt}" : "");
+        (settings.Command.Compensating ? settings.Command.StepId + "~undo" : settings.Command.StepId)
+        + (Failpoint.IsBroken(PlantedBugs.KeyWithAttempt) ? $"#{settings.Command.Attempt}" : "");
 }

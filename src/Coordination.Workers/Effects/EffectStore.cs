@@ -44,11 +44,11 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
                 reserve,
                 Tenant(claim),
                 ("key", intent.Key, ColumnKind.Text),
-                ("run", claim.Order.RunId, ColumnKind.Uuid),
-                ("step", claim.Order.StepId, ColumnKind.Text),
-                ("compensating", claim.Order.Compensating, ColumnKind.Bool),
+                ("run", claim.Command.RunId, ColumnKind.Uuid),
+                ("step", claim.Command.StepId, ColumnKind.Text),
+                ("compensating", claim.Command.Compensating, ColumnKind.Bool),
                 ("tool", intent.Tool.Id, ColumnKind.Text),
-                ("class", Words.Of(intent.Tool.Class), ColumnKind.Text),
+                ("class", EnumNames.Of(intent.Tool.Class), ColumnKind.Text),
                 ("scope", intent.ScopeText, ColumnKind.Text),
                 ("args_hash", intent.ArgsHash, ColumnKind.Text)
             )
@@ -67,7 +67,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
                 change,
                 Tenant(claim),
                 ("key", intent.Key, ColumnKind.Text),
-                ("status", Words.Of(status), ColumnKind.Text),
+                ("status", EnumNames.Of(status), ColumnKind.Text),
                 ("calls", isCall ? 1 : 0, ColumnKind.Int32),
                 ("version", version, ColumnKind.Int32)
             )
@@ -133,8 +133,8 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
                 ("guard", intent.Guard, ColumnKind.Text),
                 ("key", intent.Key, ColumnKind.Text),
                 ("tool", intent.Tool.Id, ColumnKind.Text),
-                ("run", claim.Order.RunId, ColumnKind.Uuid),
-                ("step", claim.Order.StepId, ColumnKind.Text),
+                ("run", claim.Command.RunId, ColumnKind.Uuid),
+                ("step", claim.Command.StepId, ColumnKind.Text),
                 ("window", (long)intent.Tool.OncePer!.Value.TotalMilliseconds, ColumnKind.Int64)
             )
             {

@@ -82,10 +82,10 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     private readonly int? mostCalls;
 
     /// <summary>Applies the default retry limit of a command: that of the plan's retry policy, or the maximum for a compensation.</summary>
-    internal EffectTool Under(StepOrder order) =>
+    internal EffectTool Under(StepCommand command) =>
         mostCalls is not null ? this
-        : order is UndoOrder ? this with { MostCalls = MostOfAll }
-        : order is CarryOutOrder { Retry.MaxAttempts: > UsualCalls and var most } ? this with { MostCalls = most }
+        : command is CompensateCommand ? this with { MostCalls = MostOfAll }
+        : command is ExecuteCommand { Retry.MaxAttempts: > UsualCalls and var most } ? this with { MostCalls = most }
         : this;
 
     /// <exception cref="ArgumentException">A setting is out of range.</exception>

@@ -28,7 +28,7 @@ internal interface IEffectJournal
     Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard, CancellationToken cancellationToken);
 
     /// <summary>Whether the decision an effect comes with allows it.</summary>
-    Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken);
+    Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken);
 }
 
 /// <summary>A change to the row of an effect.</summary>

@@ -50,18 +50,18 @@ internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
     public Task<byte[]?> ReadAsync(BodyReference result) => Task.FromResult<byte[]?>(null);
 
     /// <summary>A test has no ballots, so every decision counts as valid and allows one effect.</summary>
-    public Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
+    public Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
     {
         lock (gate)
         {
             var (decision, use) = (intent.Decision!, uses.GetValueOrDefault(intent.Decision!.BallotId));
             return Task.FromResult(
-                DecisionRules.Judge(
+                DecisionGateRules.Judge(
                     intent,
                     "",
                     Guid.Empty,
                     "",
-                    new BallotDecision("", "", decision.Option, intent.ArgsHash, "T3", intent.Tool.Policy ?? "", null, null),
+                    new StoredDecision("", "", decision.Option, intent.ArgsHash, "T3", intent.Tool.Policy ?? "", null, null),
                     use is null ? null : new DecisionUse(use, Guid.Empty, "", Now)
                 )
             );

@@ -71,13 +71,13 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
 
     private List<EffectState> InOrder(string hash)
     {
-        var count = ledger.Where(call => call.ArgsHash == hash && StopPlaces.IsModelCall(call.Tool)).Count;
+        var count = ledger.Where(call => call.ArgsHash == hash && StopScopes.IsModelCall(call.Tool)).Count;
         return [.. Keys(hash).Take(count + MaxGap).Select(ledger.Find).OfType<EffectState>().Take(count)];
     }
 
     private static bool IsLegacy(EffectState call) =>
         call is { Class: EffectClass.Pure, Status: EffectStatus.Succeeded or EffectStatus.Failed, Calls: > 0 }
-        && StopPlaces.IsModelCall(call.Tool)
+        && StopScopes.IsModelCall(call.Tool)
         && ModelAddress.In(call.Args) is null or { IsLegacy: true };
 
     // The first release recorded no address.

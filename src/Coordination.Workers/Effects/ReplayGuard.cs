@@ -54,7 +54,7 @@ internal sealed class ReplayGuard(
         lock (gate)
         {
             received.Add(state.Key);
-            if (state.Class == EffectClass.Pure && StopPlaces.IsModelCall(state.Tool) && state.CalledBy.CompareTo(newestAnswer) > 0)
+            if (state.Class == EffectClass.Pure && StopScopes.IsModelCall(state.Tool) && state.CalledBy.CompareTo(newestAnswer) > 0)
             {
                 newestAnswer = state.CalledBy;
             }
@@ -96,7 +96,7 @@ internal sealed class ReplayGuard(
         var cause =
             $"The step resumed and its model gave a new answer, usually because the prompt contains a clock or a random value. It now wants a new call of {intent.Tool.Id} and has not repeated its request for the earlier one.";
         throw suspension.Raise<Exception>(
-            settings.Order is CarryOutOrder
+            settings.Command is ExecuteCommand
                 ? new InputRequiredException(
                     PrefixOf(earlier) + intent.Key[..KeyPrefix],
                     Question(cause, earlier, intent),
@@ -121,7 +121,7 @@ internal sealed class ReplayGuard(
             var earlier = Unrequested(effect =>
                 effect.CalledBy.CompareTo(newestAnswer) < 0
                 && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
-                && StopPlaces.NameOfTool(effect.Tool) == StopPlaces.NameOfTool(intent.Tool.Id)
+                && StopScopes.NameOfTool(effect.Tool) == StopScopes.NameOfTool(intent.Tool.Id)
             );
             return earlier.Count == 0 || IsAllowed(earlier, intent) ? [] : earlier;
         }

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>The attempt's and the process's settings for an effect session.</summary>
 internal sealed record SessionSettings
 {
-    public required StepOrder Order { get; init; }
+    public required StepCommand Command { get; init; }
     public required string AgentType { get; init; }
     public required string Tenant { get; init; }
 
@@ -22,7 +22,7 @@ internal sealed record SessionSettings
     public DateTimeOffset? Deadline { get; init; }
 
     /// <summary>Returns the pause duration: how long stops have paused the attempt, which extends its deadline.</summary>
-    public Func<Task<TimeSpan>> StoodAsync { get; init; } = () => Task.FromResult(TimeSpan.Zero);
+    public Func<Task<TimeSpan>> PauseDurationAsync { get; init; } = () => Task.FromResult(TimeSpan.Zero);
 
     /// <summary>The deadline is the run's, not only this attempt's.</summary>
     public bool DeadlineIsOfRun { get; init; }

@@ -110,7 +110,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         lock (gate)
         {
             working.Add(state.Tool);
-            if (state.Class != EffectClass.Pure || StopPlaces.IsModelCall(state.Tool))
+            if (state.Class != EffectClass.Pure || StopScopes.IsModelCall(state.Tool))
             {
                 fallbacks.Followed(open.Values);
             }

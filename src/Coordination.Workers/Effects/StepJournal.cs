@@ -25,7 +25,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <inheritdoc cref="IEffectJournal.StopOfAsync"/>
     public Task<FleetStop?> StopOfAsync(EffectIntent intent) => journal.StopOfAsync(intent);
 
-    public Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken) =>
+    public Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken) =>
         journal.AdmitAsync(intent, cancellationToken);
 
     public Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard) =>
@@ -72,7 +72,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     public JournalRecord Outcome(EffectIntent intent, EffectStatus status, CallVerdict? verdict = null) =>
         Record(JournalKind.Outcome, intent) with
         {
-            Status = Words.Of(status),
+            Status = EnumNames.Of(status),
             Code = verdict?.Code,
             Detail = verdict?.Detail,
         };
@@ -81,7 +81,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         Blank(kind) with
         {
             Tool = intent.Tool.Id,
-            Class = Words.Of(intent.Tool.Class),
+            Class = EnumNames.Of(intent.Tool.Class),
             Key = intent.Key,
             ArgsHash = intent.ArgsHash,
         };
@@ -95,7 +95,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         };
 
     /// <summary>Hides text that reveals a voter's opinion: people can read the journal's view, and votes are sealed until the ballot closes.</summary>
-    public string Sealed(string words) => settings.Order is not VoteOrder ? words : "sealed";
+    public string Sealed(string words) => settings.Command is not VoteCommand ? words : "sealed";
 
     private List<JournalRecord> Take()
     {
@@ -110,11 +110,11 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     private JournalRecord Blank(string kind) =>
         new()
         {
-            RunId = settings.Order.RunId,
+            RunId = settings.Command.RunId,
             Kind = kind,
-            StepId = settings.Order.StepId,
-            Compensating = settings.Order.Compensating,
-            Attempt = settings.Order.Attempt,
+            StepId = settings.Command.StepId,
+            Compensating = settings.Command.Compensating,
+            Attempt = settings.Command.Attempt,
             Epoch = settings.Epoch,
             Worker = settings.Worker,
             At = journal.Now,

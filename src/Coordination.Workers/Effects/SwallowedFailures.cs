@@ -59,7 +59,8 @@ internal sealed class SwallowedFailures(StepFailures failures)
                 .OfType<EffectFailure>()
         );
 
-    private EffectFailure? Ending(Exception error) => StepRest.PutOff(error) ?? (IncludesFinalFailures ? error as EffectFailure : null);
+    private EffectFailure? Ending(Exception error) =>
+        StepBackoff.BackoffIn(error) ?? (IncludesFinalFailures ? error as EffectFailure : null);
 
     private void ThrowFirstOpen(IEnumerable<EffectFailure> candidates)
     {

@@ -12,16 +12,16 @@ internal sealed class StepConsumer(AgentRegistration agent, StepIntake intake)
         IConsumer<RequestVote>,
         IConsumer<CancelStep>
 {
-    public Task Consume(ConsumeContext<ExecuteStep> context) => AcceptAsync(context, CarryOutOrder.From(context.Message));
+    public Task Consume(ConsumeContext<ExecuteStep> context) => AcceptAsync(context, ExecuteCommand.From(context.Message));
 
-    public Task Consume(ConsumeContext<CompensateStep> context) => AcceptAsync(context, UndoOrder.From(context.Message));
+    public Task Consume(ConsumeContext<CompensateStep> context) => AcceptAsync(context, CompensateCommand.From(context.Message));
 
-    public Task Consume(ConsumeContext<RequestVote> context) => AcceptAsync(context, VoteOrder.From(context.Message));
+    public Task Consume(ConsumeContext<RequestVote> context) => AcceptAsync(context, VoteCommand.From(context.Message));
 
     public Task Consume(ConsumeContext<CancelStep> context) =>
         intake.CancelAsync(Required<IUnitOfWork>(context), agent, context.Message, Required<Envelope>(context), context.CancellationToken);
 
-    private Task AcceptAsync(ConsumeContext context, StepOrder step) =>
+    private Task AcceptAsync(ConsumeContext context, StepCommand step) =>
         intake.AcceptAsync(
             Required<IUnitOfWork>(context),
             agent,

@@ -31,7 +31,7 @@ internal sealed class StepIntake(
     public async Task AcceptAsync(
         IUnitOfWork work,
         AgentRegistration agent,
-        StepOrder step,
+        StepCommand step,
         Envelope envelope,
         SlotHold? slot,
         CancellationToken cancellationToken
@@ -48,14 +48,14 @@ internal sealed class StepIntake(
         var claim = Claim(step with { AgentType = agent.Type }, envelope, default, time.GetTimestamp());
         if (
             needs is not null
-            && await claims.LookAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken) is (var now, null)
+            && await claims.FindAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken) is (var now, null)
         )
         {
             var wait = new Wait.CompatibleWorker(needs.Contract, needs.Definition);
             answers.Report(work, claim, agent, new ProgressReport(null, null, 0).Suspended(wait, now, TimeSpan.Zero));
         }
 
-        var row = needs is null ? claims.Insert(work, claim, owned: slot is not null) : claims.InsertAside(work, claim, needs);
+        var row = needs is null ? claims.Insert(work, claim, owned: slot is not null) : claims.InsertIncompatible(work, claim, needs);
         work.OnCommitted(() =>
         {
             if (row.At is not { } claimedAt)
@@ -80,26 +80,26 @@ internal sealed class StepIntake(
     private async Task AcceptInlineAsync(
         IUnitOfWork work,
         AgentRegistration agent,
-        StepOrder step,
+        StepCommand step,
         Envelope envelope,
         CancellationToken cancellationToken
     )
     {
         var askedAt = time.GetTimestamp();
-        var (now, known) = await claims.LookAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken);
+        var (now, known) = await claims.FindAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken);
         if (known is not null)
         {
             logger.AlreadyClaimed(agent.Type, step.StepId, step.RunId, step.Attempt);
             return;
         }
 
-        if (step is VoteOrder)
+        if (step is VoteCommand)
         {
             // A run sends an attempt's command once, but a ballot may request the same vote again.
             claims.InsertDone(work, Claim(step with { AgentType = agent.Type }, envelope, now, askedAt));
         }
 
-        await AnswerInlineAsync(work, agent, step, envelope, now, cancellationToken);
+        await ReplyInlineAsync(work, agent, step, envelope, now, cancellationToken);
     }
 
     /// <summary>Cancels an attempt in any state, and sends its reply if no worker is executing it.</summary>
@@ -111,7 +111,7 @@ internal sealed class StepIntake(
         CancellationToken cancellationToken
     )
     {
-        var (now, known) = await claims.LookAsync(
+        var (now, known) = await claims.FindAsync(
             work,
             message.RunId,
             message.StepId,
@@ -123,7 +123,7 @@ internal sealed class StepIntake(
         if (known is null)
         {
             // Attempts are numbered across a step and its compensation, so at most one of the two is meant.
-            (_, known) = await claims.LookAsync(
+            (_, known) = await claims.FindAsync(
                 work,
                 message.RunId,
                 message.StepId,
@@ -151,14 +151,14 @@ internal sealed class StepIntake(
                 break;
         }
 
-        var answer = AttemptFailures.Fail(logger, agent, step, AttemptFailures.Cancelled, null);
-        work.Send(answers.Of(step, envelope, ref answer, agent));
+        var reply = AttemptFailures.Fail(logger, agent, step, AttemptFailures.Cancelled, null);
+        work.Send(answers.Of(step, envelope, ref reply, agent));
     }
 
-    private async Task AnswerInlineAsync(
+    private async Task ReplyInlineAsync(
         IUnitOfWork work,
         AgentRegistration agent,
-        StepOrder step,
+        StepCommand step,
         Envelope envelope,
         DateTimeOffset now,
         CancellationToken cancellationToken
@@ -187,11 +187,11 @@ internal sealed class StepIntake(
                 either.Token
             );
             // An inline agent has no journal to resume from: only a shutdown ends it without a reply.
-            var answer = (ended as AttemptOutcome.Reply)?.Answer ?? throw new OperationCanceledException(cancellationToken);
-            answer = answer.After(time.GetElapsedTime(started));
-            await StoreAsync(work, step.RunId, answer, cancellationToken);
-            work.Send(answers.Of(step, envelope, ref answer, agent));
-            outcome = answer.Outcome;
+            var reply = (ended as AttemptOutcome.Reply)?.Answer ?? throw new OperationCanceledException(cancellationToken);
+            reply = reply.After(time.GetElapsedTime(started));
+            await StoreAsync(work, step.RunId, reply, cancellationToken);
+            work.Send(answers.Of(step, envelope, ref reply, agent));
+            outcome = reply.Outcome;
         }
         finally
         {
@@ -201,24 +201,24 @@ internal sealed class StepIntake(
     }
 
     /// <summary>Stores the reply's bodies before the reply. An embedded database has one writer, this unit of work, so they commit with it.</summary>
-    private async Task StoreAsync(IUnitOfWork work, Guid runId, StepAnswer answer, CancellationToken cancellationToken)
+    private async Task StoreAsync(IUnitOfWork work, Guid runId, StepReply reply, CancellationToken cancellationToken)
     {
         if (!work.Dialect.IsEmbedded)
         {
-            await bodies.StoreAsync(runId, answer.Bodies, isPayload: true, cancellationToken);
+            await bodies.StoreAsync(runId, reply.Bodies, isPayload: true, cancellationToken);
             return;
         }
 
-        foreach (var statement in BodyStore.Insertions(work.Dialect, runId, answer.Bodies, isPayload: true))
+        foreach (var statement in BodyStore.Insertions(work.Dialect, runId, reply.Bodies, isPayload: true))
         {
             work.Execute(statement);
         }
     }
 
     /// <summary>Builds a placeholder command for the reply to a cancellation. It is never executed.</summary>
-    private static StepOrder Stopped(CancelStep message, AgentRegistration agent, bool undoing) =>
+    private static StepCommand Stopped(CancelStep message, AgentRegistration agent, bool undoing) =>
         undoing
-            ? new UndoOrder
+            ? new CompensateCommand
             {
                 RunId = message.RunId,
                 StepId = message.StepId,
@@ -228,7 +228,7 @@ internal sealed class StepIntake(
                 Output = null,
                 TimeoutMs = 0,
             }
-            : new CarryOutOrder
+            : new ExecuteCommand
             {
                 RunId = message.RunId,
                 StepId = message.StepId,
@@ -242,12 +242,12 @@ internal sealed class StepIntake(
 
     private static TimeSpan Positive(TimeSpan span) => span > TimeSpan.Zero ? span : TimeSpan.Zero;
 
-    private static StepClaim Claim(StepOrder step, Envelope envelope, DateTimeOffset now, long askedAt) =>
+    private static StepClaim Claim(StepCommand step, Envelope envelope, DateTimeOffset now, long askedAt) =>
         new()
         {
             Id = Guid.CreateVersion7(),
             Epoch = 1,
-            Order = step,
+            Command = step,
             Envelope = envelope,
             ClaimedAt = now,
             AskedAt = askedAt,

@@ -5,24 +5,24 @@ namespace Coordination.Workers;
 /// <summary>Calls the agent's method for a command and makes the reply. It throws the agent's failure, or the signal that suspends the attempt.</summary>
 internal static class AgentInvocation
 {
-    public static async Task<StepAnswer> RunAsync(
+    public static async Task<StepReply> RunAsync(
         AgentRegistration agent,
-        StepOrder order,
+        StepCommand command,
         StepContext context,
         EffectSession? effects,
         IServiceProvider services,
         CancellationToken stop
     )
     {
-        StepAnswer answer;
+        StepReply reply;
         try
         {
-            answer = order switch
+            reply = command switch
             {
-                CarryOutOrder step => await CarryOutAsync(agent, step, context, effects, services, stop),
-                UndoOrder undo => await UndoAsync(agent, undo, context, services, stop),
-                VoteOrder vote => await VoteAsync(agent, vote, context, effects, services, stop),
-                _ => throw new ArgumentOutOfRangeException(nameof(order)),
+                ExecuteCommand step => await ExecuteAsync(agent, step, context, effects, services, stop),
+                CompensateCommand undo => await UndoAsync(agent, undo, context, services, stop),
+                VoteCommand vote => await VoteAsync(agent, vote, context, effects, services, stop),
+                _ => throw new ArgumentOutOfRangeException(nameof(command)),
             };
         }
         catch (Exception error)
@@ -40,7 +40,7 @@ internal static class AgentInvocation
         // A step that caught a failure and did not declare what its result lacks has not succeeded.
         if (effects?.Failures.Concealed is not { } failure)
         {
-            return answer;
+            return reply;
         }
 
         effects.Fallbacks.Revoke(failure);
@@ -63,51 +63,51 @@ internal static class AgentInvocation
         }
     }
 
-    private static async Task<StepAnswer> CarryOutAsync(
+    private static async Task<StepReply> ExecuteAsync(
         AgentRegistration agent,
-        CarryOutOrder order,
+        ExecuteCommand command,
         StepContext context,
         EffectSession? effects,
         IServiceProvider services,
         CancellationToken stop
     )
     {
-        var output = await agent.Adapter.ExecuteAsync(services, order.Input, context, stop);
-        var answer = StepAnswer.Completed(order, output, effects?.Failures.Missing, effects?.Forgotten);
+        var output = await agent.Adapter.ExecuteAsync(services, command.Input, context, stop);
+        var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten);
         // The host's limits are checked here: if the host refused the reply, the run would wait for it in vain.
-        return BodyLimits.Check(answer.Message) is [var problem, ..]
+        return BodyLimits.Check(reply.Message) is [var problem, ..]
             ? throw new PermanentFailure($"The agent's result is not valid: {problem.Message}", ReasonCode.ContractInvalid)
-            : answer.Light();
+            : reply.Light();
     }
 
-    private static async Task<StepAnswer> UndoAsync(
+    private static async Task<StepReply> UndoAsync(
         AgentRegistration agent,
-        UndoOrder order,
+        CompensateCommand command,
         StepContext context,
         IServiceProvider services,
         CancellationToken stop
     )
     {
-        await agent.Adapter.CompensateAsync(services, order.Input, order.Output ?? default, context, stop);
-        return StepAnswer.Compensated(order);
+        await agent.Adapter.CompensateAsync(services, command.Input, command.Output ?? default, context, stop);
+        return StepReply.Compensated(command);
     }
 
-    private static async Task<StepAnswer> VoteAsync(
+    private static async Task<StepReply> VoteAsync(
         AgentRegistration agent,
-        VoteOrder order,
+        VoteCommand command,
         StepContext context,
         EffectSession? effects,
         IServiceProvider services,
         CancellationToken stop
     )
     {
-        var vote = await Votes.AskAsync(agent, order, services, context, stop);
+        var vote = await Votes.AskAsync(agent, command, services, context, stop);
         if (!vote.Chooses)
         {
             // An abstention asserts nothing that a caught failure could make wrong.
             effects?.Failures.Excuse();
         }
 
-        return StepAnswer.Voted(agent, order, vote.Lacking(effects?.Failures.Missing ?? []));
+        return StepReply.Voted(agent, command, vote.Lacking(effects?.Failures.Missing ?? []));
     }
 }

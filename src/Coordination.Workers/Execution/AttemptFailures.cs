@@ -26,35 +26,35 @@ internal static class AttemptFailures
     /// Logs a failure under a new incident id, which is all that the reply carries of the exception. Votes are sealed until the ballot closes, and a
     /// message could reveal the choice, so only the stack trace of a voter's failure is logged.
     /// </summary>
-    public static StepAnswer Fail(ILogger logger, AgentRegistration agent, StepOrder order, Verdict verdict, Exception? exception)
+    public static StepReply Fail(ILogger logger, AgentRegistration agent, StepCommand command, Verdict verdict, Exception? exception)
     {
         var incident = Guid.CreateVersion7().ToString("N");
-        if (order is VoteOrder vote)
+        if (command is VoteCommand vote)
         {
             logger.VoteFailed(
                 agent.Type,
-                order.RunId,
+                command.RunId,
                 vote.Round,
                 verdict.Class,
                 verdict.Reason,
                 exception is null ? verdict.Detail : StackTraceOf(exception),
                 incident
             );
-            return StepAnswer.Abstained(agent, vote, verdict, incident);
+            return StepReply.Abstained(agent, vote, verdict, incident);
         }
 
         logger.StepFailed(
             exception,
             agent.Type,
-            order.StepId,
-            order.RunId,
-            order.Attempt,
+            command.StepId,
+            command.RunId,
+            command.Attempt,
             verdict.Class,
             verdict.Reason,
             verdict.Detail,
             incident
         );
-        return StepAnswer.Failed(order, verdict, incident);
+        return StepReply.Failed(command, verdict, incident);
     }
 
     private static string StackTraceOf(Exception exception)

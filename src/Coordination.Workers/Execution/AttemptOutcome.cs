@@ -6,7 +6,7 @@ internal abstract record AttemptOutcome
     private AttemptOutcome() { }
 
     /// <summary>The attempt is over: its result, failure, vote or question is committed together with the closed claim.</summary>
-    internal sealed record Reply(StepAnswer Answer) : AttemptOutcome;
+    internal sealed record Reply(StepReply Answer) : AttemptOutcome;
 
     /// <summary>The claim stays open without an owner until the wait ends.</summary>
     internal sealed record Suspend(Wait Wait) : AttemptOutcome;

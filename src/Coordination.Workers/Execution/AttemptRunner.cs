@@ -38,7 +38,8 @@ internal sealed class AttemptRunner(
         // The time for which stops paused the attempt extends its run's deadline.
         if (claim.Envelope.Deadline is { } deadline && stops.Stops is { Count: > 0 } known)
         {
-            var moved = deadline + StopRules.Stood(known, claim.Places + claim.HeldPlaces, claim.Envelope.SentAt, claim.ClaimedAt);
+            var moved =
+                deadline + StopRules.PauseDuration(known, claim.Scopes + claim.PausedScopes, claim.Envelope.SentAt, claim.ClaimedAt);
             moved = claim.RunDeadline > moved ? claim.RunDeadline.Value : moved;
             claim = moved == deadline ? claim : claim with { Envelope = claim.Envelope with { Deadline = moved } };
         }
@@ -58,19 +59,19 @@ internal sealed class AttemptRunner(
 
     private async Task RunAsync(Attempt attempt)
     {
-        var (agent, order) = (attempt.Agent, attempt.Claim.Order);
+        var (agent, command) = (attempt.Agent, attempt.Claim.Command);
         var started = time.GetTimestamp();
         var outcome = "lost";
         Task agentEnds = Task.CompletedTask;
-        using var activity = StepTrace.Start(agent.Type, order, attempt.Claim.Envelope);
-        using var scope = logger.BeginStep(order, agent.Type);
+        using var activity = StepTrace.Start(agent.Type, command, attempt.Claim.Envelope);
+        using var scope = logger.BeginStep(command, agent.Type);
         metrics.Started(agent.Type);
         try
         {
-            logger.AttemptStarted(agent.Type, order.StepId, order.RunId, order.Attempt, attempt.Claim.Epoch);
+            logger.AttemptStarted(agent.Type, command.StepId, command.RunId, command.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
             var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);
-            (var ended, agentEnds) = await CarryOutAsync(attempt, progress);
+            (var ended, agentEnds) = await ExecuteAsync(attempt, progress);
             Failpoint.Hit(Failpoints.EffectDone);
             await progress.CloseAsync();
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
@@ -78,7 +79,7 @@ internal sealed class AttemptRunner(
         catch (Exception exception)
         {
             // Nothing above should throw. If it does, the lease expires and another worker takes over.
-            logger.AttemptBroken(exception, agent.Type, order.StepId, order.RunId, order.Attempt);
+            logger.AttemptBroken(exception, agent.Type, command.StepId, command.RunId, command.Attempt);
         }
         finally
         {
@@ -89,9 +90,9 @@ internal sealed class AttemptRunner(
             activity?.SetTag("coordination.outcome", outcome);
             logger.AttemptEnded(
                 agent.Type,
-                order.StepId,
-                order.RunId,
-                order.Attempt,
+                command.StepId,
+                command.RunId,
+                command.Attempt,
                 outcome,
                 time.GetElapsedTime(started).TotalMilliseconds
             );
@@ -113,9 +114,9 @@ internal sealed class AttemptRunner(
     private Task<string> SettleAsync(Attempt attempt, AttemptOutcome outcome, ProgressReports progress) =>
         outcome switch
         {
-            AttemptOutcome.Reply reply => AnswerAsync(attempt, reply.Answer),
+            AttemptOutcome.Reply reply => ReplyAsync(attempt, reply.Answer),
             AttemptOutcome.Suspend suspend => SuspendAsync(attempt, suspend.Wait, progress),
-            AttemptOutcome.Release => HandBackAsync(attempt),
+            AttemptOutcome.Release => ReleaseAsync(attempt),
             _ => Task.FromResult(Fenced(attempt)),
         };
 
@@ -127,7 +128,7 @@ internal sealed class AttemptRunner(
         }
     }
 
-    private async Task<(AttemptOutcome Outcome, Task AgentEnds)> CarryOutAsync(Attempt attempt, ProgressReports progress)
+    private async Task<(AttemptOutcome Outcome, Task AgentEnds)> ExecuteAsync(Attempt attempt, ProgressReports progress)
     {
         var (agent, claim) = (attempt.Agent, attempt.Claim);
         if (claim.Crashes > options.MaxCrashes)
@@ -145,17 +146,17 @@ internal sealed class AttemptRunner(
             return (Failed(AttemptFailures.Cancelled), Task.CompletedTask);
         }
 
-        if (claim is { DueAt: { } due, Order: not VoteOrder })
+        if (claim is { DueAt: { } due, Command: not VoteCommand })
         {
             await progress.ResumedAsync(claim.ClaimedAt - due);
         }
 
-        var limit = StepExecutor.Limit(claim.Order, claim.Envelope, claim.ClaimedAt);
+        var limit = StepExecutor.Limit(claim.Command, claim.Envelope, claim.ClaimedAt);
         attempt.LimitTo(
             limit - time.GetElapsedTime(claim.AskedAt),
             async () =>
-                await stops.StoodAsync(claim.Places + claim.HeldPlaces, claim.ClaimedAt) is { Ticks: > 0 } stood
-                    ? limit + stood - time.GetElapsedTime(claim.AskedAt)
+                await stops.PauseDurationAsync(claim.Scopes + claim.PausedScopes, claim.ClaimedAt) is { Ticks: > 0 } paused
+                    ? limit + paused - time.GetElapsedTime(claim.AskedAt)
                     : TimeSpan.Zero
         );
         var session = effects.Open(attempt);
@@ -163,7 +164,7 @@ internal sealed class AttemptRunner(
         var execution = Task.Run(() =>
             executor.ExecuteAsync(
                 agent,
-                claim.Order,
+                claim.Command,
                 claim.Envelope,
                 claim.ClaimedAt,
                 (percent, note, token) =>
@@ -181,12 +182,12 @@ internal sealed class AttemptRunner(
             return (await execution, Task.CompletedTask);
         }
 
-        logger.AgentIgnoresToken(agent.Type, claim.Order.StepId, claim.Order.RunId, attempt.Cause);
+        logger.AgentIgnoresToken(agent.Type, claim.Command.StepId, claim.Command.RunId, attempt.Cause);
         var outcome = attempt.Cause switch
         {
             StopCause.CancelRequested => Stopped(AttemptFailures.Cancelled with { Detail = Deaf }),
             StopCause.TimedOut => Stopped(AttemptFailures.TimedOut with { Detail = Deaf }),
-            StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(claim.Order, signal, attempt.Cause)
+            StopCause.Suspended when session.Suspension.Signal is { } signal => StepExecutor.Suspended(claim.Command, signal, attempt.Cause)
                 ?? Stopped(FailureClassifier.Classify(signal, agent.Options)),
             _ => new AttemptOutcome.Release(),
         };
@@ -194,7 +195,8 @@ internal sealed class AttemptRunner(
 
         AttemptOutcome Stopped(Verdict verdict) => Failed(AttemptFailures.Doubtful(verdict, session));
 
-        AttemptOutcome Failed(Verdict verdict) => new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, claim.Order, verdict, null));
+        AttemptOutcome Failed(Verdict verdict) =>
+            new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, claim.Command, verdict, null));
     }
 
     private static async Task StopIfSuspensionIsIgnoredAsync(Attempt attempt, EffectSession session)
@@ -219,10 +221,10 @@ internal sealed class AttemptRunner(
         return execution.IsCompleted;
     }
 
-    private async Task<string> AnswerAsync(Attempt attempt, StepAnswer answer)
+    private async Task<string> ReplyAsync(Attempt attempt, StepReply reply)
     {
-        answer = answer.After(time.GetElapsedTime(attempt.Claim.AskedAt));
-        var message = answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref answer, attempt.Agent);
+        reply = reply.After(time.GetElapsedTime(attempt.Claim.AskedAt));
+        var message = answers.Of(attempt.Claim.Command, attempt.Claim.Envelope, ref reply, attempt.Agent);
         var (unknown, replaced, stored) = (false, false, false);
         for (var pause = TimeSpan.FromMilliseconds(50); attempt.Cause != StopCause.LeaseLost; pause = Backoff.After(1, pause, MaxPause))
         {
@@ -230,7 +232,7 @@ internal sealed class AttemptRunner(
             {
                 if (!stored)
                 {
-                    await bodies.StoreAsync(attempt.Claim.Order.RunId, answer.Bodies, isPayload: true, CancellationToken.None);
+                    await bodies.StoreAsync(attempt.Claim.Command.RunId, reply.Bodies, isPayload: true, CancellationToken.None);
                     stored = true;
                 }
 
@@ -239,25 +241,25 @@ internal sealed class AttemptRunner(
                 work.Send(message);
                 await work.CommitAsync(CancellationToken.None);
                 attempt.Answered();
-                return answer.Outcome;
+                return reply.Outcome;
             }
             catch (GuardFailedException)
             {
                 // An earlier commit with an unknown outcome may have closed the claim.
-                return unknown && await claims.IsClosedAsync(attempt.Claim, CancellationToken.None) ? answer.Outcome : Fenced(attempt);
+                return unknown && await claims.IsClosedAsync(attempt.Claim, CancellationToken.None) ? reply.Outcome : Fenced(attempt);
             }
             catch (Exception exception) when (SqlErrors.Classify(exception) == SqlError.InvalidValue && !replaced)
             {
                 // No retry can succeed, and the run would wait for as long as this worker lives.
                 replaced = true;
                 var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, "The step's result could not be stored.");
-                answer = AttemptFailures.Fail(logger, attempt.Agent, attempt.Claim.Order, verdict, exception);
-                message = answers.Of(attempt.Claim.Order, attempt.Claim.Envelope, ref answer, attempt.Agent);
+                reply = AttemptFailures.Fail(logger, attempt.Agent, attempt.Claim.Command, verdict, exception);
+                message = answers.Of(attempt.Claim.Command, attempt.Claim.Envelope, ref reply, attempt.Agent);
             }
             catch (Exception exception)
             {
                 unknown = true;
-                logger.AnswerPostponed(exception, attempt.Claim.Order.StepId, attempt.Claim.Order.RunId, pause.TotalMilliseconds);
+                logger.AnswerPostponed(exception, attempt.Claim.Command.StepId, attempt.Claim.Command.RunId, pause.TotalMilliseconds);
                 await Task.Delay(pause, time, CancellationToken.None);
             }
         }
@@ -265,17 +267,17 @@ internal sealed class AttemptRunner(
         return Fenced(attempt);
     }
 
-    private async Task<string> HandBackAsync(Attempt attempt)
+    private async Task<string> ReleaseAsync(Attempt attempt)
     {
-        var order = attempt.Claim.Order;
+        var command = attempt.Claim.Command;
         try
         {
-            await claims.HandBackAsync(attempt.Claim, CancellationToken.None);
-            logger.HandedBack(attempt.Agent.Type, order.StepId, order.RunId);
+            await claims.ReleaseAsync(attempt.Claim, CancellationToken.None);
+            logger.HandedBack(attempt.Agent.Type, command.StepId, command.RunId);
         }
         catch (Exception exception)
         {
-            logger.HandBackFailed(exception, order.StepId, order.RunId);
+            logger.HandBackFailed(exception, command.StepId, command.RunId);
         }
 
         return "handed-back";
@@ -284,7 +286,7 @@ internal sealed class AttemptRunner(
     /// <summary>Releases the claim until the wait ends, and tells the run what the step waits for.</summary>
     private async Task<string> SuspendAsync(Attempt attempt, Wait wait, ProgressReports progress)
     {
-        var (claim, step, worked) = (attempt.Claim, attempt.Claim.Order, time.GetElapsedTime(attempt.Claim.AskedAt));
+        var (claim, step, worked) = (attempt.Claim, attempt.Claim.Command, time.GetElapsedTime(attempt.Claim.AskedAt));
         var now = claim.ClaimedAt + worked;
         // The agent may have gone on for long after the stop refused its call.
         var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : wait.Latest(now) - now;
@@ -318,7 +320,7 @@ internal sealed class AttemptRunner(
 
     private async Task ReportAsync(Attempt attempt, ProgressReport report, CancellationToken cancellationToken)
     {
-        var step = attempt.Claim.Order;
+        var step = attempt.Claim.Command;
         var askedAt = time.GetTimestamp();
         try
         {
@@ -347,7 +349,7 @@ internal sealed class AttemptRunner(
     {
         running.GivenUp.Enqueue(attempt.Claim);
         metrics.Fenced(attempt.Agent.Type);
-        logger.Fenced(attempt.Agent.Type, attempt.Claim.Order.StepId, attempt.Claim.Order.RunId, attempt.Claim.Epoch);
+        logger.Fenced(attempt.Agent.Type, attempt.Claim.Command.StepId, attempt.Claim.Command.RunId, attempt.Claim.Epoch);
         return "fenced";
     }
 }

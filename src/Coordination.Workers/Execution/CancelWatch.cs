@@ -48,12 +48,12 @@ internal sealed class CancelWatch(
         while (!stoppingToken.IsCancellationRequested)
         {
             await Task.Delay(pause, time, stoppingToken);
-            pause = await LookAsync(stoppingToken) ? Every : AfterFailure;
+            pause = await PollAsync(stoppingToken) ? Every : AfterFailure;
         }
     }
 
     /// <summary>Polls once. Returns false if the database could not be queried.</summary>
-    internal async Task<bool> LookAsync(CancellationToken cancellationToken)
+    internal async Task<bool> PollAsync(CancellationToken cancellationToken)
     {
         if (running.Count == 0)
         {

@@ -43,7 +43,7 @@ internal sealed class ClaimJournal(
 
     public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) =>
         [
-            .. (await reader.OfStepAsync(Claim.Order.RunId, Claim.Order.StepId, Claim.Order.Compensating, cancellationToken)).Select(
+            .. (await reader.OfStepAsync(Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating, cancellationToken)).Select(
                 record =>
                     LooksNamed(record)
                         ? record with
@@ -56,7 +56,7 @@ internal sealed class ClaimJournal(
         ];
 
     public Task<byte[]?> ReadAsync(BodyReference result) =>
-        CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Order.RunId, result, CancellationToken.None));
+        CertainlyAsync(() => bodies.Reader.FindAsync(Claim.Command.RunId, result, CancellationToken.None));
 
     /// <summary>Whether a result starts with the body-reference prefix. Such a result is stored externally, so it cannot be mistaken for a reference.</summary>
     private static bool LooksNamed(JournalRecord record) =>
@@ -91,7 +91,7 @@ internal sealed class ClaimJournal(
         catch (Exception error) when (error is not (OperationCanceledException or FailpointException))
         {
             // The effect happened, so a result that cannot be stored must not make it look failed.
-            logger.ResultNotKept(error, record.Tool, Claim.Order.StepId, Claim.Order.RunId, reference.Bytes);
+            logger.ResultNotKept(error, record.Tool, Claim.Command.StepId, Claim.Command.RunId, reference.Bytes);
             return record with { Result = null, Detail = $"its result of {reference.Bytes:N0} bytes could not be stored" };
         }
     }
@@ -99,10 +99,10 @@ internal sealed class ClaimJournal(
     public Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(string guard, CancellationToken cancellationToken) =>
         effects.HolderAsync(Claim.Envelope.Tenant, guard, cancellationToken);
 
-    public async Task<Admission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
+    public async Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken)
     {
         var (decision, use) = await CertainlyAsync(() => decisions.FindAsync(intent.Decision!.BallotId, cancellationToken));
-        return DecisionRules.Judge(intent, Claim.Envelope.Tenant, Claim.Order.RunId, Claim.Order.StepId, decision, use);
+        return DecisionGateRules.Judge(intent, Claim.Envelope.Tenant, Claim.Command.RunId, Claim.Command.StepId, decision, use);
     }
 
     public void ThrowIfLost()
@@ -165,7 +165,7 @@ internal sealed class ClaimJournal(
             catch (Exception error) when (error is not OperationCanceledException && !IsPermanent(error))
             {
                 unknown = true;
-                logger.JournalPostponed(error, Claim.Order.StepId, Claim.Order.RunId, pause.TotalMilliseconds);
+                logger.JournalPostponed(error, Claim.Command.StepId, Claim.Command.RunId, pause.TotalMilliseconds);
                 if (change is null && await IsStoredAsync(records))
                 {
                     return AppendResult.Stored;
@@ -192,13 +192,13 @@ internal sealed class ClaimJournal(
             return null;
         }
 
-        var stop = stops.Holding((intent.IsAnnounced ? Claim.Places : "\n") + intent.CallPlaces);
+        var stop = stops.Holding((intent.IsAnnounced ? Claim.Scopes : "\n") + intent.CallScopes);
         // A stop may name the model as its responses do, which is the name that the journal and the metrics show.
         foreach (
             var other in stop is null && intent.Model is not null ? known.Where(one => one.EndedAt is null && stops.IsInForce(one.Id)) : []
         )
         {
-            if (await CertainlyAsync(() => models.CoversAsync(other.Covers, "\n" + intent.CallPlaces, CancellationToken.None)))
+            if (await CertainlyAsync(() => models.CoversAsync(other.Covers, "\n" + intent.CallScopes, CancellationToken.None)))
             {
                 return other;
             }
@@ -210,7 +210,7 @@ internal sealed class ClaimJournal(
     private async Task<FleetStop?> HoldingAsync(JournalRecord intent)
     {
         await stops.RefreshAsync(old: TimeSpan.Zero, CancellationToken.None);
-        return stops.Holding(Claim.Places + intent.CallPlaces);
+        return stops.Holding(Claim.Scopes + intent.CallScopes);
     }
 
     private async Task CommitAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)

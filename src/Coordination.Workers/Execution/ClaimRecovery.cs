@@ -15,7 +15,7 @@ internal sealed class ClaimRecovery(
     WorkerStop stop,
     Suspects suspects,
     EndsHere ends,
-    HeldSteps held,
+    PausedSteps held,
     WorkerMetrics metrics,
     WorkerOptions options,
     TimeProvider time,
@@ -41,7 +41,7 @@ internal sealed class ClaimRecovery(
         ends.Woken += () => Volatile.Read(ref woken).TrySetResult();
         var recovering = watched.ToDictionary(agent => agent, _ => Task.CompletedTask);
         var failures = 0;
-        var wasAway = false;
+        var wasUnavailable = false;
         string? told = null;
         while (!cancellationToken.IsCancellationRequested)
         {
@@ -50,10 +50,10 @@ internal sealed class ClaimRecovery(
             {
                 await held.ReleaseAsync(cancellationToken);
                 var available = free.Count == 0 ? [] : await claims.AvailableAsync(free, cancellationToken);
-                if (wasAway)
+                if (wasUnavailable)
                 {
                     // Other workers lost the database too and are reconnecting. Let them renew or release their claims, so that these do not count as crashes.
-                    wasAway = false;
+                    wasUnavailable = false;
                     await PauseAsync(options.LeaseTtl / 6, cancellationToken);
                     continue;
                 }
@@ -78,7 +78,7 @@ internal sealed class ClaimRecovery(
             }
             catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
             {
-                (failures, wasAway) = (Math.Min(failures + 1, MostDoublings), true);
+                (failures, wasUnavailable) = (Math.Min(failures + 1, MostDoublings), true);
                 logger.RecoveryFailed(exception, string.Join(", ", free.Select(agent => agent.Type)));
             }
             catch (OperationCanceledException)
@@ -141,7 +141,7 @@ internal sealed class ClaimRecovery(
             await StartAsync(taken, Waiting.Free);
             if (started < taken)
             {
-                await StartAsync(taken - started, Waiting.Aside);
+                await StartAsync(taken - started, Waiting.Incompatible);
             }
 
             if (started < taken && (entered = suspects.TryEnter()))
@@ -169,7 +169,7 @@ internal sealed class ClaimRecovery(
             var claimed = await claims.TakeOverAsync(agent, most, which, cancellationToken);
             foreach (var claim in await held.InTimeAsync(claimed, cancellationToken))
             {
-                logger.TakenOver(agent.Type, claim.Order.StepId, claim.Order.RunId, claim.Epoch, claim.Crashes);
+                logger.TakenOver(agent.Type, claim.Command.StepId, claim.Command.RunId, claim.Epoch, claim.Crashes);
                 metrics.Recovered(agent.Type);
                 started++;
                 // From here on the attempt releases the slot and, if it is a suspect, the suspects' lock.

@@ -30,24 +30,24 @@ internal sealed class EffectSessions(
         return new EffectSession(
             new SessionSettings
             {
-                Order = claim.Order,
+                Command = claim.Command,
                 AgentType = attempt.Agent.Type,
                 Tenant = claim.Envelope.Tenant,
                 Definition = attempt.Agent.Definition,
                 ContinuesFrom = [.. attempt.Agent.Options.ContinuesFrom],
                 Epoch = claim.Epoch,
                 Worker = identity.Owner,
-                Deadline = claim.ClaimedAt + StepExecutor.Limit(claim.Order, claim.Envelope, claim.ClaimedAt),
-                StoodAsync = () => stops.StoodAsync(claim.Places + claim.HeldPlaces, claim.ClaimedAt),
+                Deadline = claim.ClaimedAt + StepExecutor.Limit(claim.Command, claim.Envelope, claim.ClaimedAt),
+                PauseDurationAsync = () => stops.PauseDurationAsync(claim.Scopes + claim.PausedScopes, claim.ClaimedAt),
                 DeadlineIsOfRun =
-                    claim.Envelope.Deadline is { } end && end <= claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Order.TimeoutMs),
+                    claim.Envelope.Deadline is { } end && end <= claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs),
                 OutageAllowance = options.OutageAllowance,
                 HasSlot = true,
                 Stop = attempt.Stopped,
                 StopCause = () => attempt.Cause,
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
                 TokenBudget = claim.Envelope.Budget?.Tokens,
-                Answers = (claim.Order as CarryOutOrder)?.Answers ?? CarryOutOrder.NoAnswers,
+                Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
                 Budgets = budgets,
                 Times = times,
                 Metrics = metrics,
@@ -59,7 +59,7 @@ internal sealed class EffectSessions(
         )
         {
             // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.
-            MayHaveHistory = claim.Epoch > 1 || claim.Order.Attempt > 1 || claim.Order is not CarryOutOrder,
+            MayHaveHistory = claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand,
         };
     }
 }

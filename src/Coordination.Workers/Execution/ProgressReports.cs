@@ -23,12 +23,12 @@ internal sealed record ProgressReport(int? Percent, string? Note, long Sequence)
 
     public static long Milliseconds(TimeSpan time) => Math.Clamp((long)time.TotalMilliseconds, 0, StepWait.MaxMs);
 
-    public StepProgress Of(StepOrder order) =>
+    public StepProgress Of(StepCommand command) =>
         new()
         {
-            RunId = order.RunId,
-            StepId = order.StepId,
-            Attempt = order.Attempt,
+            RunId = command.RunId,
+            StepId = command.StepId,
+            Attempt = command.Attempt,
             Percent = Percent,
             Note = Note,
             Sequence = Sequence,

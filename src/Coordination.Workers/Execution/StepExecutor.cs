@@ -8,7 +8,7 @@ namespace Coordination.Workers;
 internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, BodyStore bodies, ILoggerFactory loggers)
 {
     /// <param name="agent">The agent type.</param>
-    /// <param name="order">The command.</param>
+    /// <param name="command">The command.</param>
     /// <param name="envelope">The command's envelope.</param>
     /// <param name="now">The database clock a moment ago.</param>
     /// <param name="progress">Sends progress reports; null drops them.</param>
@@ -17,7 +17,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     /// <param name="stop">Asks the agent to stop.</param>
     public async Task<AttemptOutcome> ExecuteAsync(
         AgentRegistration agent,
-        StepOrder order,
+        StepCommand command,
         Envelope envelope,
         DateTimeOffset now,
         Func<int?, string?, CancellationToken, Task>? progress,
@@ -26,50 +26,50 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         CancellationToken stop
     )
     {
-        if (WorkerNeeds.Of(order, agent) is { } needs)
+        if (WorkerNeeds.Of(command, agent) is { } needs)
         {
             return new AttemptOutcome.Suspend(new Wait.CompatibleWorker(needs.Contract, needs.Definition));
         }
 
-        var (logger, step) = (loggers.CreateLogger($"Coordination.Agents.{agent.Type}"), order as CarryOutOrder);
-        if (Refusal(agent, order, envelope, now) is { } refusal)
+        var (logger, step) = (loggers.CreateLogger($"Coordination.Agents.{agent.Type}"), command as ExecuteCommand);
+        if (Refusal(agent, command, envelope, now) is { } refusal)
         {
-            return new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, order, refusal, null));
+            return new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, command, refusal, null));
         }
 
         // A vote belongs to no step of a run.
-        CurrentStep.Value = order is VoteOrder ? null : new StepCaller(order.RunId, order.StepId, agent.Type, envelope);
+        CurrentStep.Value = command is VoteCommand ? null : new StepCaller(command.RunId, command.StepId, agent.Type, envelope);
         var context = new StepContext(progress)
         {
             Calls =
                 effects is null || CurrentStep.Value is not { } caller
                     ? null
-                    : new StepCalls(runs, caller, Calls(agent, order, effects, stop), effects.Suspension),
-            RunId = order.RunId,
-            StepId = order.StepId,
-            Attempt = order.Attempt,
+                    : new ChildRuns(runs, caller, Calls(agent, command, effects, stop), effects.Suspension),
+            RunId = command.RunId,
+            StepId = command.StepId,
+            Attempt = command.Attempt,
             AgentType = agent.Type,
             Tenant = envelope.Tenant,
-            Deadline = now + Limit(order, envelope, now),
+            Deadline = now + Limit(command, envelope, now),
             Logger = logger,
             Effects = effects,
             Decision = step?.Decision,
             ValidatesNestedInput = agent.Options.ValidateNestedInput,
-            Answers = step?.Answers ?? CarryOutOrder.NoAnswers,
+            Answers = step?.Answers ?? ExecuteCommand.NoAnswers,
         };
         try
         {
-            TargetWishes.Begin();
-            order = await WholeAsync(order, stop);
+            RetryAfterHints.Begin();
+            command = await WholeAsync(command, stop);
             if (effects is { MayHaveHistory: true })
             {
                 await effects.ResumeAsync(stop);
             }
 
             await using var scope = scopes.CreateAsyncScope();
-            return new AttemptOutcome.Reply(await AgentInvocation.RunAsync(agent, order, context, effects, scope.ServiceProvider, stop));
+            return new AttemptOutcome.Reply(await AgentInvocation.RunAsync(agent, command, context, effects, scope.ServiceProvider, stop));
         }
-        catch (Exception signal) when (Suspended(order, signal, cause()) is { } suspended)
+        catch (Exception signal) when (Suspended(command, signal, cause()) is { } suspended)
         {
             return suspended;
         }
@@ -87,7 +87,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         }
 
         AttemptOutcome Failed(Verdict verdict, Exception? error) =>
-            new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, order, AttemptFailures.Doubtful(verdict, effects), error));
+            new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, command, AttemptFailures.Doubtful(verdict, effects), error));
 
         // If the plan names no contract and this agent cannot read the input, the run tries a worker of another contract.
         Verdict Classify(Exception error) =>
@@ -101,10 +101,12 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     }
 
     /// <summary>How a signal suspends the attempt; null if it does not, for example because a vote cannot ask a question.</summary>
-    public static AttemptOutcome? Suspended(StepOrder order, Exception signal, StopCause cause) =>
+    public static AttemptOutcome? Suspended(StepCommand command, Exception signal, StopCause cause) =>
         (signal, cause) switch
         {
-            (InputRequiredException question, _) when order is CarryOutOrder => new AttemptOutcome.Reply(StepAnswer.Asks(order, question)),
+            (InputRequiredException question, _) when command is ExecuteCommand => new AttemptOutcome.Reply(
+                StepReply.Asks(command, question)
+            ),
             // A worker that cannot read the journal must not answer for the step, even if the attempt was stopped meanwhile.
             (SuspendSignal { Wait: Wait.CompatibleWorker needs }, _) => new AttemptOutcome.Suspend(needs),
             (SuspendSignal suspended, StopCause.None or StopCause.Suspended) => new AttemptOutcome.Suspend(suspended.Wait),
@@ -112,28 +114,28 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         };
 
     /// <summary>Loads the values that were too large for the command.</summary>
-    private async Task<StepOrder> WholeAsync(StepOrder order, CancellationToken stop) =>
-        order switch
+    private async Task<StepCommand> WholeAsync(StepCommand command, CancellationToken stop) =>
+        command switch
         {
-            CarryOutOrder step when BodyReference.IsIn(step.Input) => step with
+            ExecuteCommand step when BodyReference.IsIn(step.Input) => step with
             {
-                Input = await bodies.Reader.WholeAsync(order.RunId, step.Input, "input", stop),
+                Input = await bodies.Reader.WholeAsync(command.RunId, step.Input, "input", stop),
             },
-            UndoOrder undo when BodyReference.IsIn(undo.Input) || BodyReference.IsIn(undo.Output) => undo with
+            CompensateCommand undo when BodyReference.IsIn(undo.Input) || BodyReference.IsIn(undo.Output) => undo with
             {
-                Input = await bodies.Reader.WholeAsync(order.RunId, undo.Input, "input", stop),
-                Output = undo.Output is { } output ? await bodies.Reader.WholeAsync(order.RunId, output, "output", stop) : null,
+                Input = await bodies.Reader.WholeAsync(command.RunId, undo.Input, "input", stop),
+                Output = undo.Output is { } output ? await bodies.Reader.WholeAsync(command.RunId, output, "output", stop) : null,
             },
-            _ => order,
+            _ => command,
         };
 
-    private static CallSettings Calls(AgentRegistration agent, StepOrder order, EffectSession effects, CancellationToken stop) =>
+    private static CallSettings Calls(AgentRegistration agent, StepCommand command, EffectSession effects, CancellationToken stop) =>
         new()
         {
-            Undoes = order.Compensating,
+            Undoes = command.Compensating,
             MayHaveHistory = effects.MayHaveHistory,
             InPlace = () => agent.Options.WaitInPlace ?? (agent.Slots.Free > 0 ? InPlace : TimeSpan.Zero),
-            Answers = (order as CarryOutOrder)?.Answers ?? CarryOutOrder.NoAnswers,
+            Answers = (command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
             Stop = stop,
         };
 
@@ -141,20 +143,20 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     private static readonly TimeSpan InPlace = TimeSpan.FromSeconds(1);
 
     /// <summary>Time the attempt may take: its timeout, or less when the deadline comes first.</summary>
-    public static TimeSpan Limit(StepOrder order, Envelope envelope, DateTimeOffset now)
+    public static TimeSpan Limit(StepCommand command, Envelope envelope, DateTimeOffset now)
     {
-        var timeout = TimeSpan.FromMilliseconds(Math.Clamp(order.TimeoutMs, 1, (long)TimeSpan.FromDays(24).TotalMilliseconds));
+        var timeout = TimeSpan.FromMilliseconds(Math.Clamp(command.TimeoutMs, 1, (long)TimeSpan.FromDays(24).TotalMilliseconds));
         return envelope.Deadline is { } deadline && deadline - now < timeout ? deadline - now : timeout;
     }
 
-    private static Verdict? Refusal(AgentRegistration agent, StepOrder order, Envelope envelope, DateTimeOffset now)
+    private static Verdict? Refusal(AgentRegistration agent, StepCommand command, Envelope envelope, DateTimeOffset now)
     {
         if (envelope.Deadline is { } deadline && deadline <= now)
         {
             return new Verdict(FailureClass.Permanent, ReasonCode.Expired, "The deadline had passed before the agent could start.");
         }
 
-        if (!string.Equals(order.AgentType, agent.Type, StringComparison.Ordinal))
+        if (!string.Equals(command.AgentType, agent.Type, StringComparison.Ordinal))
         {
             return new Verdict(
                 FailureClass.Permanent,
@@ -163,7 +165,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             );
         }
 
-        if (order is VoteOrder && !agent.Votes)
+        if (command is VoteCommand && !agent.Votes)
         {
             return new Verdict(
                 FailureClass.Permanent,

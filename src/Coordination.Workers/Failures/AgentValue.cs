@@ -48,7 +48,7 @@ internal static class AgentValue
         catch (JsonException fault)
         {
             var path = root + (fault.Path is { Length: > 1 } p ? p[1..] : "");
-            faults = [$"{path}: {JsonFault.Describe(fault, typeof(T))}"];
+            faults = [$"{path}: {JsonErrors.Describe(fault, typeof(T))}"];
         }
         catch (NotSupportedException fault) when (fault.Message.Contains("discriminator", StringComparison.Ordinal))
         {

@@ -17,13 +17,13 @@ internal static class Votes
     /// <exception cref="PermanentFailure">The request is for another voter, or the answer is null or invalid.</exception>
     public static async Task<VoteAnswer> AskAsync(
         AgentRegistration agent,
-        VoteOrder order,
+        VoteCommand command,
         IServiceProvider services,
         AgentContext context,
         CancellationToken cancellationToken
     )
     {
-        var request = order.Request;
+        var request = command.Request;
         if (!string.Equals(request.Voter, agent.Type, StringComparison.Ordinal))
         {
             throw new PermanentFailure(
@@ -39,19 +39,19 @@ internal static class Votes
         );
         return answer is null ? throw new PermanentFailure("The voter returned null.", ReasonCode.ContractInvalid)
             // A vote that violates the contract would not arrive. Check it here, where the worker can still abstain instead.
-            : ContractRules.Check(Of(agent, order, answer)) is [var problem, ..]
+            : ContractRules.Check(Of(agent, command, answer)) is [var problem, ..]
                 ? throw new PermanentFailure($"The voter returned an invalid vote: {problem.Message}", ReasonCode.ContractInvalid)
             : answer;
     }
 
     /// <summary>Builds the unsigned vote message.</summary>
-    public static CastVote Of(AgentRegistration agent, VoteOrder order, VoteAnswer answer)
+    public static CastVote Of(AgentRegistration agent, VoteCommand command, VoteAnswer answer)
     {
         return new CastVote
         {
-            BallotId = order.RunId,
+            BallotId = command.RunId,
             VoteId = Guid.CreateVersion7(),
-            Round = order.Round,
+            Round = command.Round,
             Voter = agent.Type,
             Choice = answer.Choice,
             Confidence = answer.Confidence,
@@ -69,7 +69,7 @@ internal static class Votes
             Veto = answer.Veto is { } veto
                 ? new VoteVeto { Reason = Words(veto.Reason, MostText), Evidence = Words(veto.Evidence, MostText) }
                 : null,
-            QuestionHash = QuestionHash.Of(order.Request),
+            QuestionHash = QuestionHash.Of(command.Request),
             Model = answer.Model,
             PromptHash = answer.PromptHash,
         };

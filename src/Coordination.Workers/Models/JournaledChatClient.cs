@@ -82,11 +82,11 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
             ChatResponse? fresh = null;
             var answer = await session.PerformAsync(
                 intent,
-                async (_, token) => RecordedAnswer.Write(fresh = await base.GetResponseAsync(prompt, options, token)),
+                async (_, token) => RecordedResponse.Write(fresh = await base.GetResponseAsync(prompt, options, token)),
                 probe: null,
                 new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!))
             );
-            return (RecordedAnswer.Read(answer, fresh), legacy is not null);
+            return (RecordedResponse.Read(answer, fresh), legacy is not null);
         }
         catch (Exception error)
         {

@@ -69,7 +69,7 @@ internal static class LegacyPrompts
         static IReadOnlyList<string> Sorted(IEnumerable<string> tools) => [.. tools.Order(StringComparer.Ordinal)];
         static IEnumerable<string> Succeeded(IEnumerable<JournalRecord> records) =>
             records
-                .Where(record => record.Key is not null && record.Status == Words.Of(EffectStatus.Succeeded))
+                .Where(record => record.Key is not null && record.Status == EnumNames.Of(EffectStatus.Succeeded))
                 .Select(record => record.Tool!)
                 .Distinct();
         IReadOnlyList<string> ByJournal(ToolFailure told) =>

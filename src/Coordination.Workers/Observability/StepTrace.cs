@@ -10,17 +10,17 @@ internal static class StepTrace
 {
     private static readonly ActivitySource Source = new(PersistenceMetrics.Name);
 
-    public static Activity? Start(string agentType, StepOrder order, Envelope envelope)
+    public static Activity? Start(string agentType, StepCommand command, Envelope envelope)
     {
         var parent = ActivityContext.TryParse(envelope.TraceParent, envelope.TraceState, isRemote: true, out var sender) ? sender : default;
-        if (order is VoteOrder vote)
+        if (command is VoteCommand vote)
         {
             return Source.StartActivity(
                 $"vote {agentType}",
                 ActivityKind.Consumer,
                 parent,
                 [
-                    new("coordination.ballot_id", order.RunId),
+                    new("coordination.ballot_id", command.RunId),
                     new("coordination.round", vote.Round),
                     new("coordination.agent_type", agentType),
                 ]
@@ -28,26 +28,26 @@ internal static class StepTrace
         }
 
         return Source.StartActivity(
-            order.Compensating ? $"compensate {agentType}" : $"step {agentType}",
+            command.Compensating ? $"compensate {agentType}" : $"step {agentType}",
             ActivityKind.Consumer,
             parent,
             [
-                new("coordination.run_id", order.RunId),
-                new("coordination.step_id", order.StepId),
-                new("coordination.attempt", order.Attempt),
+                new("coordination.run_id", command.RunId),
+                new("coordination.step_id", command.StepId),
+                new("coordination.attempt", command.Attempt),
                 new("coordination.agent_type", agentType),
             ]
         );
     }
 
     /// <summary>Adds the run, step and attempt to every log line of the agent.</summary>
-    public static IDisposable? BeginStep(this ILogger logger, StepOrder order, string agentType) =>
+    public static IDisposable? BeginStep(this ILogger logger, StepCommand command, string agentType) =>
         logger.BeginScope(
             new Dictionary<string, object>(StringComparer.Ordinal)
             {
-                ["RunId"] = order.RunId,
-                ["StepId"] = order.StepId,
-                ["Attempt"] = order.Attempt,
+                ["RunId"] = command.RunId,
+                ["StepId"] = command.StepId,
+                ["Attempt"] = command.Attempt,
                 ["AgentType"] = agentType,
             }
         );

@@ -71,7 +71,7 @@ internal sealed class WorkerMetrics : IDisposable
         effects.Add(
             1,
             new KeyValuePair<string, object?>("tool", tool),
-            new KeyValuePair<string, object?>("status", Words.Of(status)),
+            new KeyValuePair<string, object?>("status", EnumNames.Of(status)),
             new KeyValuePair<string, object?>("first", call == 1)
         );
 

@@ -139,7 +139,7 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<EffectRetention>(provider, (Func<double>)Random.Shared.NextDouble)
         );
-        services.AddSingleton<HeldSteps>();
+        services.AddSingleton<PausedSteps>();
         services.AddSingleton<Announcer>();
         services.AddHostedService(provider => provider.GetRequiredService<LeaseKeeper>());
         services.AddHostedService(provider => provider.GetRequiredService<CancelWatch>());

@@ -96,23 +96,23 @@ internal sealed class EffectScope
     {
         lock (gate)
         {
-            var place = written.IndexOf(request);
-            if (place < 0)
+            var index = written.IndexOf(request);
+            if (index < 0)
             {
                 written.Add(request);
-                place = written.Count - 1;
+                index = written.Count - 1;
             }
 
-            return place == 0 ? Key : $"{Key}-{place + 1}";
+            return index == 0 ? Key : $"{Key}-{index + 1}";
         }
     }
 
     /// <summary>Records a delay that the target requested with <c>Retry-After</c>.</summary>
-    public void Heard(TimeSpan wish)
+    public void Observe(TimeSpan hint)
     {
         lock (gate)
         {
-            retryAfter = wish > (retryAfter ?? TimeSpan.Zero) ? wish : retryAfter;
+            retryAfter = hint > (retryAfter ?? TimeSpan.Zero) ? hint : retryAfter;
         }
     }
 

@@ -35,10 +35,10 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         switch (answer)
         {
             case { IsSuccessStatusCode: true }:
-                TargetWishes.Forget();
+                RetryAfterHints.Forget();
                 break;
             case { } refused:
-                TargetWishes.Heard(refused.Headers);
+                RetryAfterHints.Observe(refused.Headers);
                 break;
         }
     }

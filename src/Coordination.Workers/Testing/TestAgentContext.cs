@@ -213,9 +213,9 @@ public sealed class TestAgentContext : AgentContext
 
     private FleetStop? Holding(EffectIntent intent)
     {
-        var places = (intent.IsAnnounced ? StopPlaces.Of(Tenant, [AgentType], RunId, RunId) : "\n") + intent.CallPlaces;
-        var place = Stops.Select(PlaceOf).FirstOrDefault(one => places.Contains(StopPlaces.Line(one), StringComparison.Ordinal));
-        if (place is null)
+        var scopes = (intent.IsAnnounced ? StopScopes.Of(Tenant, [AgentType], RunId, RunId) : "\n") + intent.CallScopes;
+        var scope = Stops.Select(ScopeOf).FirstOrDefault(one => scopes.Contains(StopScopes.Line(one), StringComparison.Ordinal));
+        if (scope is null)
         {
             return null;
         }
@@ -228,7 +228,7 @@ public sealed class TestAgentContext : AgentContext
         return new FleetStop
         {
             Id = Guid.CreateVersion7(),
-            Covers = place,
+            Covers = scope,
             SetBy = "the test",
             SetAt = journal.Now,
         };
@@ -249,7 +249,7 @@ public sealed class TestAgentContext : AgentContext
         var opened = new EffectSession(
             new SessionSettings
             {
-                Order = new CarryOutOrder
+                Command = new ExecuteCommand
                 {
                     RunId = RunId,
                     StepId = StepId,
@@ -284,9 +284,9 @@ public sealed class TestAgentContext : AgentContext
         {
             InputRequiredException question => !question.RefusesAnswer && Answers.ContainsKey(question.QuestionId),
             SuspendSignal { Wait: Wait.ChildRuns runs } => runs.Names.Any(Runs.ContainsKey),
-            SuspendSignal { Wait: Wait.Paused paused } => !Stops.Any(stop => PlaceOf(stop) == paused.Stop.Covers),
+            SuspendSignal { Wait: Wait.Paused paused } => !Stops.Any(stop => ScopeOf(stop) == paused.Stop.Covers),
             _ => false,
         };
 
-    private static string PlaceOf(StopTarget stop) => stop.Place ?? StopPlaces.Run(stop.RunId);
+    private static string ScopeOf(StopTarget stop) => stop.Scope ?? StopScopes.Run(stop.RunId);
 }

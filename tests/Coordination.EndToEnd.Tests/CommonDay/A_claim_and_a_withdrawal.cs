@@ -72,7 +72,7 @@ public sealed class A_claim_and_a_withdrawal
         {
             Id = Guid.CreateVersion7(),
             Epoch = 1,
-            Order = new CarryOutOrder
+            Command = new ExecuteCommand
             {
                 RunId = attempt.RunId,
                 StepId = attempt.StepId,

@@ -87,14 +87,14 @@ public sealed class When_a_query_is_read
     [Fact]
     public void Times_are_days_moments_or_so_long_ago()
     {
-        Span("-2h").ShouldBe(new Span<DateTimeOffset>(Now.AddHours(-2), null));
-        Span("2026-11-01").ShouldBe(new Span<DateTimeOffset>(Day(1), Day(2), ToIncluded: false));
-        Span("2026-11-01..2026-11-03").ShouldBe(new Span<DateTimeOffset>(Day(1), Day(4), ToIncluded: false));
-        Span("2026-11-01T10:30").ShouldBe(new Span<DateTimeOffset>(Day(1).AddHours(10.5), null));
-        QueryValues.Times("<", "2026-11-01", Now).ShouldBe(new Span<DateTimeOffset>(null, Day(1), ToIncluded: false));
-        QueryValues.Times(">", "2026-11-01", Now).ShouldBe(new Span<DateTimeOffset>(Day(2), null));
+        Span("-2h").ShouldBe(new Interval<DateTimeOffset>(Now.AddHours(-2), null));
+        Span("2026-11-01").ShouldBe(new Interval<DateTimeOffset>(Day(1), Day(2), ToIncluded: false));
+        Span("2026-11-01..2026-11-03").ShouldBe(new Interval<DateTimeOffset>(Day(1), Day(4), ToIncluded: false));
+        Span("2026-11-01T10:30").ShouldBe(new Interval<DateTimeOffset>(Day(1).AddHours(10.5), null));
+        QueryValues.Times("<", "2026-11-01", Now).ShouldBe(new Interval<DateTimeOffset>(null, Day(1), ToIncluded: false));
+        QueryValues.Times(">", "2026-11-01", Now).ShouldBe(new Interval<DateTimeOffset>(Day(2), null));
 
-        static Span<DateTimeOffset>? Span(string text) => QueryValues.Times(":", text, Now);
+        static Interval<DateTimeOffset>? Span(string text) => QueryValues.Times(":", text, Now);
         static DateTimeOffset Day(int day) => new(2026, 11, day, 0, 0, 0, TimeSpan.Zero);
     }
 
@@ -104,7 +104,7 @@ public sealed class When_a_query_is_read
         QueryValues.Milliseconds("1.5m").ShouldBe(90_000);
         QueryValues.Count("10k").ShouldBe(10_000);
         QueryValues.MicroDollars("$0.50").ShouldBe(500_000);
-        QueryValues.Numbers(":", "1..3", QueryValues.Count).ShouldBe(new Span<long>(1, 3));
+        QueryValues.Numbers(":", "1..3", QueryValues.Count).ShouldBe(new Interval<long>(1, 3));
         QueryValues.Id("0199")!.Range.First.ToString().ShouldBe("01990000-0000-0000-0000-000000000000");
         QueryValues.Id("0199")!.Range.Last.ToString().ShouldBe("0199ffff-ffff-ffff-ffff-ffffffffffff");
     }

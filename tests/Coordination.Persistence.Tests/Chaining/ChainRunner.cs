@@ -39,7 +39,7 @@ internal sealed class ChainRunner : IEarlyHandOver
         }
     }
 
-    public void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyPlace?> keep)
+    public void Begin(IReadOnlyList<OutgoingMessage> messages, Func<Guid, EarlyReservation?> keep)
     {
         // Copy the list first, because a handler that joins the commit removes its message from it.
         foreach (var message in messages.Select(one => Messages[one.MessageId]).ToList())
@@ -69,7 +69,7 @@ internal sealed class ChainRunner : IEarlyHandOver
         }
     }
 
-    private async Task DeliverEarlyAsync(SentMessage message, EarlyPlace reservation)
+    private async Task DeliverEarlyAsync(SentMessage message, EarlyReservation reservation)
     {
         try
         {

@@ -51,7 +51,7 @@ public sealed class A_run_that_has_called_others
             Of(Undoable("a"), Step("b", "a"), Undoable("c", "b"), Step("d", "c") with { Retry = Attempts(1) }, Step("e", "b")),
             (One, "b", 1)
         );
-        run.Called[0] = run.Called[0] with { Pivot = PivotStanding.Passed };
+        run.Called[0] = run.Called[0] with { Pivot = PivotState.Passed };
         run.Complete("a").Complete("b").Complete("c");
 
         // What may pass is tried on, as after the plan's own pivot.
@@ -62,20 +62,20 @@ public sealed class A_run_that_has_called_others
 
         var partial = run.Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunPartial>();
         (string.Join(' ', partial.Done), string.Join(' ', partial.Missing)).ShouldBe(("a b c e", "d"));
-        run.All.OfType<RunAction.UndoCalled>().ShouldBeEmpty();
+        run.All.OfType<RunAction.CompensateChild>().ShouldBeEmpty();
     }
 
     [Theory]
-    [InlineData(PivotStanding.Passed, RunStatus.Partial)]
-    [InlineData(PivotStanding.InDoubt, RunStatus.Failed)]
-    [InlineData(PivotStanding.Ahead, RunStatus.Compensating)]
+    [InlineData(PivotState.Passed, RunStatus.Partial)]
+    [InlineData(PivotState.InDoubt, RunStatus.Failed)]
+    [InlineData(PivotState.Ahead, RunStatus.Compensating)]
     public void Undoes_nothing_before_it_knows_whether_one_that_is_being_stopped_has_passed_its_pivot(object pivot, RunStatus status)
     {
         var run = Called(Of(Undoable("a"), Step("b", "a"), Step("x")), (One, "b", null));
         run.Complete("a").FailStep("x").FailStep("b", FailureClass.Cancelled).Undoing.ShouldBeEmpty();
         run.State.Status.ShouldBe(RunStatus.Compensating);
 
-        Ends(run, One, UndoStanding.Undone, (PivotStanding)pivot);
+        Ends(run, One, CompensationState.Undone, (PivotState)pivot);
 
         run.State.Status.ShouldBe(status);
         run.Undoing.Count.ShouldBe(status == RunStatus.Compensating ? 1 : 0);
@@ -87,7 +87,7 @@ public sealed class A_run_that_has_called_others
         var run = Called(Of(Undoable("a"), Undoable("b", "a"), Step("c", "b")), (One, "b", 1));
         run.Complete("a").Complete("b").FailStep("c").Compensated("b");
 
-        Ends(run, One, UndoStanding.Left).Undoing.ShouldBe(["a/2"]);
+        Ends(run, One, CompensationState.Left).Undoing.ShouldBe(["a/2"]);
         run.Compensated("a");
 
         var failed = run.Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunFailed>();
@@ -100,7 +100,7 @@ public sealed class A_run_that_has_called_others
         run.Timers.ShouldBeEmpty();
 
         run.Receive(new UndoRun { RunId = run.State.RunId, RequestedBy = "person" });
-        run.Last.OfType<RunAction.UndoCalled>().ShouldHaveSingleItem().RunId.ShouldBe(One);
+        run.Last.OfType<RunAction.CompensateChild>().ShouldHaveSingleItem().RunId.ShouldBe(One);
         Undone(run, One).Timers.ShouldBeEmpty();
         run.Receive(new UndoRun { RunId = run.State.RunId, RequestedBy = "person" }).Refusal.ShouldBe(ReasonCode.StaleGeneration);
     }
@@ -111,11 +111,14 @@ public sealed class A_run_that_has_called_others
         var run = Called(Of(Undoable("a"), Step("b", "a")), (One, "a", 1));
         run.Complete("a").FailStep("b").Compensated("a");
 
-        Ends(run, One, UndoStanding.TriedOn).Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunFailed>().NotCompensated.ShouldBe(["a"]);
+        Ends(run, One, CompensationState.TriedOn)
+            .Terminal.ShouldHaveSingleItem()
+            .ShouldBeOfType<RunFailed>()
+            .NotCompensated.ShouldBe(["a"]);
         run.Timers.Keys.ShouldNotContain(new RunTimer(RunTimerKind.Called));
 
         Undone(run, One).Timers.ShouldBeEmpty();
-        run.State.Called.ShouldAllBe(one => one.Standing == UndoStanding.Undone);
+        run.State.Called.ShouldAllBe(one => one.Standing == CompensationState.Undone);
     }
 
     [Fact]
@@ -140,10 +143,10 @@ public sealed class A_run_that_has_called_others
         var run = Called(Of(Undoable("a"), Step("b", "a")), (One, "a", 1));
         run.Complete("a").FailStep("b");
 
-        run.Called.Add(new CalledRun(Two, "a", run.Now, UndoStanding.Done, PivotStanding.Passed, 5));
+        run.Called.Add(new ChildRun(Two, "a", run.Now, CompensationState.Done, PivotState.Passed, 5));
         Undone(run.Compensated("a"), One).Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunFailed>().NotCompensated.ShouldBeEmpty();
 
-        run.All.OfType<RunAction.UndoCalled>().ShouldHaveSingleItem().RunId.ShouldBe(One);
+        run.All.OfType<RunAction.CompensateChild>().ShouldHaveSingleItem().RunId.ShouldBe(One);
     }
 
     [Fact]
@@ -153,12 +156,12 @@ public sealed class A_run_that_has_called_others
         var undo = new UndoRun { RunId = run.State.RunId, RequestedBy = "run 4711" };
         run.Receive(undo).Refusal.ShouldBe(ReasonCode.StaleGeneration);
 
-        run.IsUndoneWithCaller = true;
+        run.IsCompensatedWithParent = true;
         run.Receive(undo).Undoing.ShouldBe(["b/2"]);
-        run.State.Ending!.Standing.ShouldBe(UndoStanding.Undoing);
+        run.State.Ending!.Standing.ShouldBe(CompensationState.Undoing);
         run.Compensated("b").Compensated("a");
 
-        (run.State.Status, run.State.Ending!.Standing).ShouldBe((RunStatus.Completed, UndoStanding.Undone));
+        (run.State.Status, run.State.Ending!.Standing).ShouldBe((RunStatus.Completed, CompensationState.Undone));
         run.Terminal.ShouldHaveSingleItem().ShouldBeOfType<RunCompleted>();
         run.Timers.ShouldBeEmpty();
     }
@@ -169,12 +172,12 @@ public sealed class A_run_that_has_called_others
         foreach (var (id, step, ended) in called)
         {
             run.Called.Add(
-                new CalledRun(
+                new ChildRun(
                     id,
                     step,
                     ended is { } seconds ? run.Now.AddSeconds(seconds) : null,
-                    ended is null ? UndoStanding.Unfinished : UndoStanding.Done,
-                    PivotStanding.Ahead,
+                    ended is null ? CompensationState.Unfinished : CompensationState.Done,
+                    PivotState.Ahead,
                     HistoryCount: 5
                 )
             );
@@ -182,12 +185,12 @@ public sealed class A_run_that_has_called_others
         return run;
     }
 
-    private static IEnumerable<Guid> Asked(RunScript run) => run.Last.OfType<RunAction.UndoCalled>().Select(asked => asked.RunId);
+    private static IEnumerable<Guid> Asked(RunScript run) => run.Last.OfType<RunAction.CompensateChild>().Select(asked => asked.RunId);
 
-    private static RunScript Undone(RunScript run, Guid called) => Ends(run, called, UndoStanding.Undone);
+    private static RunScript Undone(RunScript run, Guid called) => Ends(run, called, CompensationState.Undone);
 
     /// <summary>The called run is through, and tells.</summary>
-    private static RunScript Ends(RunScript run, Guid called, UndoStanding standing, PivotStanding pivot = PivotStanding.Ahead)
+    private static RunScript Ends(RunScript run, Guid called, CompensationState standing, PivotState pivot = PivotState.Ahead)
     {
         var index = run.Called.FindIndex(one => one.RunId == called);
         var was = run.Called[index];

@@ -42,20 +42,20 @@ internal sealed class RunScript
         ];
 
     /// <summary>Where the attempt stands whose timer fires.</summary>
-    public AttemptLook Look { get; set; }
+    public AttemptPoll Poll { get; set; }
 
     /// <summary>Attempts that nobody has begun.</summary>
     public HashSet<(string, int)> NotBegun { get; } = [];
 
     /// <summary>The runs that its steps have called, as they stand.</summary>
-    public List<CalledRun> Called { get; } = [];
+    public List<ChildRun> Called { get; } = [];
 
     /// <summary>The run that has called this one has asked it to undo itself.</summary>
-    public bool IsUndoneWithCaller { get; set; }
+    public bool IsCompensatedWithParent { get; set; }
 
     private RunTimer? fired;
 
-    private RunContext Context => new(Now, Jitter, limits) { Look = Look, IsUndoneWithCaller = IsUndoneWithCaller };
+    private RunContext Context => new(Now, Jitter, limits) { Poll = Poll, IsCompensatedWithParent = IsCompensatedWithParent };
 
     public RunScript Receive(IRunMessage message)
     {
@@ -74,7 +74,7 @@ internal sealed class RunScript
     }
 
     private Decision Decide(IRunMessage message, RunContext known) =>
-        RunRules.Decide(State, message, known) is { AsksForCalled: false } decision
+        RunRules.Decide(State, message, known) is { NeedsChildren: false } decision
             ? decision
             : RunRules.Decide(State, message, known with { Called = [.. Called] });
 
@@ -158,7 +158,7 @@ internal sealed class RunScript
     /// <summary>Lets the run look after the attempt in hand of this step; looks after others come before.</summary>
     public RunScript LookAfter(string step)
     {
-        while (RunTimers.LookedAfter(State)?.Id != step)
+        while (RunTimers.NextToPoll(State)?.Id != step)
             Fire(RunTimerKind.Look);
         return Fire(RunTimerKind.Look);
     }

@@ -295,10 +295,10 @@ internal sealed class RunTreeWorld
         var before = run.State;
         var known = new RunContext(now, 0.5, limits)
         {
-            IsUndoneWithCaller = message is UndoRun && run is { Caller.Row.Ending: { } ending } && CalledRows.Asks(ending, run.Id),
+            IsCompensatedWithParent = message is UndoRun && run is { Caller.Row.Ending: { } ending } && ChildRows.Asks(ending, run.Id),
         };
         var decision = RunRules.Decide(before, message, known);
-        if (decision.AsksForCalled)
+        if (decision.NeedsChildren)
             decision = RunRules.Decide(before, message, known with { Called = [.. runs.Where(one => IsCalled(one, run)).Select(Found)] });
         run.Take(decision);
         foreach (var action in decision.Actions)
@@ -311,7 +311,7 @@ internal sealed class RunTreeWorld
                     )
                         messages.Add((called, new CancelRun { RunId = called.Id, RequestedBy = run.Name }));
                     break;
-                case RunAction.UndoCalled undo:
+                case RunAction.CompensateChild undo:
                     messages.Add((runs.Find(one => one.Id == undo.RunId)!, new UndoRun { RunId = undo.RunId, RequestedBy = run.Name }));
                     break;
             }
@@ -332,9 +332,9 @@ internal sealed class RunTreeWorld
 
     private static bool IsCalled(Node run, Node by) => run.Caller == by;
 
-    private CalledRun Found(Node run)
+    private ChildRun Found(Node run)
     {
-        var own = CalledRows.Of(run.Id, run.Step!, run.State.EndedAt, run.Row.Ending, run.Row.HistoryCount, (run.Row.Plan, run.Row.Steps));
+        var own = ChildRows.Of(run.Id, run.Step!, run.State.EndedAt, run.Row.Ending, run.Row.HistoryCount, (run.Row.Plan, run.Row.Steps));
         // Below a run that is being undone are runs that were called for that.
         var below = run.Row.Ending is null ? runs.Where(one => IsCalled(one, run)).Select(one => Found(one).Pivot) : [];
         return own with { Pivot = below.Append(own.Pivot).Max() };

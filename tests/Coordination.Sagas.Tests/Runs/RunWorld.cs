@@ -33,7 +33,7 @@ internal sealed class RunWorld
     private int terminalEvents;
     private int history;
     private RunTimer? fired;
-    private AttemptLook look;
+    private AttemptPoll look;
 
     public RunWorld(RunPlan plan)
     {
@@ -56,7 +56,7 @@ internal sealed class RunWorld
         else if (kind == 11 && timers.Count > 0)
         {
             // A timer may find an order in any place; in the end nobody knows.
-            look = new AttemptLook((AttemptPlace)(pick % 5)) { Until = now.AddMinutes(pick % 3) };
+            look = new AttemptPoll((AttemptState)(pick % 5)) { Until = now.AddMinutes(pick % 3) };
             Fire(timers.OrderBy(t => t.Value).First());
             look = default;
         }
@@ -192,7 +192,7 @@ internal sealed class RunWorld
         // One that is delivered again has fired again, whatever is stored under its name by now.
         if (message is RunTimerDue { Kind: var kind } due)
             fired = new RunTimer(RunTimer.Parse(kind)!.Value, due.StepId, due.Attempt);
-        Take(() => RunRules.Decide(before, message, new RunContext(now, jitter, limits) { Look = look }), before);
+        Take(() => RunRules.Decide(before, message, new RunContext(now, jitter, limits) { Poll = look }), before);
     }
 
     private void Take(Func<Decision> decide, RunState? before)
@@ -210,7 +210,7 @@ internal sealed class RunWorld
                 || (t.Key.Kind == RunTimerKind.Look && RunTimers.IsUnderWay(step) && (t.Value <= step.LookBy || t.Value <= now))
             );
         state
-            .Steps.Count(s => s.Status == StepStatus.Compensating || (s.Status == StepStatus.CompensationWait && !IsPutAside(s)))
+            .Steps.Count(s => s.Status == StepStatus.Compensating || (s.Status == StepStatus.CompensationWait && !IsDeferred(s)))
             .ShouldBeLessThanOrEqualTo(1);
         if (decision.Refusal is not null)
             (state with { HistoryCount = 0 }).ShouldBe(before! with { HistoryCount = 0 });
@@ -282,7 +282,7 @@ internal sealed class RunWorld
         }
     }
 
-    private bool IsPutAside(StepState step) => step.Failures >= plan[step.Id].Compensation!.Retry!.MaxAttempts;
+    private bool IsDeferred(StepState step) => step.Failures >= plan[step.Id].Compensation!.Retry!.MaxAttempts;
 
     private static bool IsWaiting(StepStatus status) =>
         status

@@ -10,12 +10,12 @@ namespace Coordination.Sagas.Tests.Runs;
 [Trait("req", "BKP-01")]
 public sealed class A_run_that_waits_for_an_answer
 {
-    private static readonly TimeSpan Look = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Poll = TimeSpan.FromMinutes(4);
 
     [Fact]
     public void Leaves_an_order_nobody_has_taken_for_anyone_and_goes_on_waiting_until_its_deadline()
     {
-        var run = Waiting(AttemptPlace.Queued);
+        var run = Waiting(AttemptState.Queued);
         for (var i = 0; i < 3; i++)
         {
             run.LookAfter("a");
@@ -30,19 +30,19 @@ public sealed class A_run_that_waits_for_an_answer
     [Fact]
     public void Leaves_the_time_of_an_attempt_to_the_worker_that_has_it()
     {
-        var run = Waiting(AttemptPlace.Claimed).LookAfter("a");
+        var run = Waiting(AttemptState.Claimed).LookAfter("a");
 
         run.Stopping.ShouldBeEmpty();
-        run.Timers[new RunTimer(RunTimerKind.Look)].ShouldBe(run.Now + Look);
+        run.Timers[new RunTimer(RunTimerKind.Look)].ShouldBe(run.Now + Poll);
     }
 
     [Fact]
     public void Tries_again_when_an_answer_has_not_arrived_four_minutes_after_the_attempt_s_end_whatever_its_policy_says()
     {
-        var run = Waiting(AttemptPlace.Over);
+        var run = Waiting(AttemptState.Over);
         run.LookAfter("a").State["a"].Status.ShouldBe(StepStatus.Dispatched);
 
-        run.Look = new AttemptLook(AttemptPlace.Over, Look);
+        run.Poll = new AttemptPoll(AttemptState.Over, Poll);
         run.LookAfter("a").State["a"].Status.ShouldBe(StepStatus.RetryWait);
         run.Fire(RunTimerKind.Retry, "a").Sent.ShouldBe(["a/2"]);
         run.LookAfter("a").Fire(RunTimerKind.Retry, "a").Sent.ShouldBe(["a/3"]);
@@ -53,8 +53,8 @@ public sealed class A_run_that_waits_for_an_answer
     [Fact]
     public void Fails_with_the_reason_for_which_an_answer_was_parked()
     {
-        var run = Waiting(AttemptPlace.Over);
-        run.Look = new AttemptLook(AttemptPlace.Over, Look, new ParkedAnswer(ReasonCode.ContractInvalid, "its result is a dead letter"));
+        var run = Waiting(AttemptState.Over);
+        run.Poll = new AttemptPoll(AttemptState.Over, Poll, new ParkedReply(ReasonCode.ContractInvalid, "its result is a dead letter"));
 
         run.LookAfter("a");
 
@@ -148,7 +148,7 @@ public sealed class A_run_that_waits_for_an_answer
         var run = new RunScript(Of(Undoable("a"), Step("c", "a") with { Pivot = true }));
         run.Complete("a").Cancel().Fire(RunTimerKind.Stop);
         Undo(run);
-        run.Look = new AttemptLook(AttemptPlace.Claimed);
+        run.Poll = new AttemptPoll(AttemptState.Claimed);
         while (run.Timers.Count > 0)
             run.FireNext();
 
@@ -168,6 +168,6 @@ public sealed class A_run_that_waits_for_an_answer
 
     private static RunScript Undo(RunScript run) => run.Receive(new UndoRun { RunId = run.State.RunId, RequestedBy = "eve" });
 
-    private static RunScript Waiting(AttemptPlace place) =>
-        new(Of(Step("a") with { TimeoutMs = 1_000, Retry = Attempts(1) })) { Look = new AttemptLook(place) };
+    private static RunScript Waiting(AttemptState place) =>
+        new(Of(Step("a") with { TimeoutMs = 1_000, Retry = Attempts(1) })) { Poll = new AttemptPoll(place) };
 }

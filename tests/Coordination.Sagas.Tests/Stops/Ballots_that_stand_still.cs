@@ -54,7 +54,7 @@ public sealed class Ballots_that_stand_still
                     SetAt = now.AddMilliseconds(-300),
                 },
             ],
-            StopPlaces.Of("default", ["v1"], Guid.Empty, Guid.Empty)
+            StopScopes.Of("default", ["v1"], Guid.Empty, Guid.Empty)
         );
 
         var after = BallotClock.After(ballot, stops, now);

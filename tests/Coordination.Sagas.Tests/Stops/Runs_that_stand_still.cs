@@ -95,7 +95,7 @@ public sealed class Runs_that_stand_still
                 .. stops.Stops.Where(stop => stop.SetAt <= now).Select(stop => stop.EndedAt > now ? stop with { EndedAt = null } : stop),
             ],
         };
-        var context = new RunContext(now, 0.5, new RunLimits()) { Stood = RunClock.Stood(run, known, now) };
+        var context = new RunContext(now, 0.5, new RunLimits()) { Pause = RunClock.PauseOf(run, known, now) };
         return RunRules.Decide(run, message, context);
     }
 }

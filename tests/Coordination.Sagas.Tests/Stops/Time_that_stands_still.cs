@@ -15,14 +15,14 @@ public sealed class Time_that_stands_still
         for (var course = 0; course < 2_000; course++)
         {
             var stops = Enumerable.Range(0, dice.Next(6)).Select(_ => Stop(dice)).ToList();
-            var places = StopPlaces.Of("default", ["a"], Guid.Empty, Guid.Empty);
+            var places = StopScopes.Of("default", ["a"], Guid.Empty, Guid.Empty);
             var (from, to) = (dice.Next(50), 50 + dice.Next(50));
 
             var expected = Enumerable
                 .Range(from, to - from)
                 .Count(minute => stops.Any(stop => stop.Covers == "agent:a" && stop.SetAt <= At(minute) && stop.IsInForce(At(minute))));
 
-            StopRules.Stood(stops, places, At(from), At(to)).ShouldBe(TimeSpan.FromMinutes(expected), $"course {course}");
+            StopRules.PauseDuration(stops, places, At(from), At(to)).ShouldBe(TimeSpan.FromMinutes(expected), $"course {course}");
         }
     }
 
@@ -31,9 +31,9 @@ public sealed class Time_that_stands_still
     {
         FleetStop[] stops = [Stop("agent:refund", 0, null)];
 
-        StopRules.Holding(stops, StopPlaces.Of("default", ["refund"], Guid.Empty, Guid.Empty), At(1)).ShouldBe(stops[0]);
-        StopRules.Holding(stops, StopPlaces.Of("default", ["refund-eu"], Guid.Empty, Guid.Empty), At(1)).ShouldBeNull();
-        StopRules.Holding(stops, StopPlaces.Of("agent:refund", ["other"], Guid.Empty, Guid.Empty), At(1)).ShouldBeNull();
+        StopRules.Holding(stops, StopScopes.Of("default", ["refund"], Guid.Empty, Guid.Empty), At(1)).ShouldBe(stops[0]);
+        StopRules.Holding(stops, StopScopes.Of("default", ["refund-eu"], Guid.Empty, Guid.Empty), At(1)).ShouldBeNull();
+        StopRules.Holding(stops, StopScopes.Of("agent:refund", ["other"], Guid.Empty, Guid.Empty), At(1)).ShouldBeNull();
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class Time_that_stands_still
     {
         var asked = """{"model":"gpt-5","provider":"openai","endpoint":"llm.example:8443/v1"}"""u8.ToArray();
         var args = tool == "model@1" ? asked : """[{"model":"gpt-5"}]"""u8.ToArray();
-        var places = StopPlaces.Of("default", ["a"], Guid.Empty, Guid.Empty) + StopPlaces.OfCall(tool, args);
+        var places = StopScopes.Of("default", ["a"], Guid.Empty, Guid.Empty) + StopScopes.OfCall(tool, args);
 
         (StopRules.Holding([Stop(covers, 0, null)], places, At(1)) is not null).ShouldBe(isHeld);
     }
@@ -61,7 +61,7 @@ public sealed class Time_that_stands_still
     [Fact]
     public void A_tool_is_the_same_by_its_name_and_by_its_id()
     {
-        StopTarget.Tool("refund@2").Place.ShouldBe(StopTarget.Tool("refund").Place);
+        StopTarget.Tool("refund@2").Scope.ShouldBe(StopTarget.Tool("refund").Scope);
         Should.Throw<ArgumentException>(() => StopTarget.Owner("a\nb"));
     }
 

@@ -110,7 +110,7 @@ internal sealed class RunAccounts(World world)
     private void AuditSteps(Guid run, string status, List<(string Id, string Status, int CompletedAs)> steps)
     {
         var undone = steps.Where(step => step.Status == "compensated").OrderByDescending(step => step.CompletedAs).ToList();
-        if (status == "Completed" && undone.Count > 0 && !IsUndoneWithCaller(run))
+        if (status == "Completed" && undone.Count > 0 && !IsCompensatedWithParent(run))
         {
             world.Checks.Violated("I-16", $"run {run} is completed and step {undone[0].Id} is undone");
         }
@@ -133,7 +133,7 @@ internal sealed class RunAccounts(World world)
         }
     }
 
-    private bool IsUndoneWithCaller(Guid run) =>
+    private bool IsCompensatedWithParent(Guid run) =>
         world.Ground.Read(
             "SELECT p.status FROM run c JOIN run p ON p.run_id = c.parent_run_id WHERE c.run_id = @run",
             row => row.GetString(0),

@@ -124,8 +124,8 @@ internal sealed class RunPipeline
         await (
             order.Message switch
             {
-                ExecuteStep m => intake.AcceptAsync(order.Work, agent, CarryOutOrder.From(m), order.Envelope, order.Slot, default),
-                CompensateStep m => intake.AcceptAsync(order.Work, agent, UndoOrder.From(m), order.Envelope, order.Slot, default),
+                ExecuteStep m => intake.AcceptAsync(order.Work, agent, ExecuteCommand.From(m), order.Envelope, order.Slot, default),
+                CompensateStep m => intake.AcceptAsync(order.Work, agent, CompensateCommand.From(m), order.Envelope, order.Slot, default),
                 CancelStep m => intake.CancelAsync(order.Work, agent, m, order.Envelope, default),
                 var other => throw new NotSupportedException($"No {other.GetType().Name} in this workload."),
             }

@@ -82,7 +82,7 @@ internal sealed class RunWork
         services.AddSingleton<EmbeddedStart>();
         services.AddSingleton<LeaseKeeper>();
         services.AddSingleton<Func<double>>(node.World.Dice.Fraction);
-        services.AddSingleton<HeldSteps>();
+        services.AddSingleton<PausedSteps>();
         services.AddSingleton<ClaimRecovery>();
         services.AddSingleton<LeftEffects>();
         services.AddSingleton<CancelWatch>();
@@ -91,7 +91,7 @@ internal sealed class RunWork
             () => [AgentType],
             provider.GetRequiredService<TimeProvider>()
         ));
-        services.AddSingleton<OrderWindow>();
+        services.AddSingleton<CommandWindow>();
         services.AddSingleton<EndsHere>();
         services.AddSingleton(provider => new RunClient(
             provider.GetRequiredService<IUnitOfWorkFactory>(),
@@ -101,7 +101,7 @@ internal sealed class RunWork
         ));
         services.AddSingleton<StopStore>();
         services.AddSingleton<KnownStops>();
-        services.AddSingleton<HeldWork>();
+        services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
         services.AddSingleton(provider => new RunDriver(
             options.ToLimits(),
@@ -110,10 +110,10 @@ internal sealed class RunWork
                 provider.GetRequiredService<EnvelopeFactory>(),
                 options.ToLimits(),
                 provider.GetRequiredService<Attempts>(),
-                provider.GetRequiredService<OrderWindow>()
+                provider.GetRequiredService<CommandWindow>()
             ),
             provider.GetRequiredService<Attempts>(),
-            provider.GetRequiredService<OrderWindow>(),
+            provider.GetRequiredService<CommandWindow>(),
             provider.GetRequiredService<DatabaseClock>(),
             SagaMetrics,
             provider.GetRequiredService<EndsHere>(),

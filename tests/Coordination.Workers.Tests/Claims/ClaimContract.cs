@@ -486,7 +486,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
             Output = System.Text.Json.JsonSerializer.SerializeToElement(new { by = "a" }),
             TimeoutMs = 60_000,
         };
-        await node.DeliverAsync(UndoOrder.From(undo));
+        await node.DeliverAsync(CompensateCommand.From(undo));
         await node.AnswerAsync<StepCompensated>(order.RunId);
         node.Script.Calls.ShouldBe(["undo one of a"]);
     }

@@ -109,12 +109,17 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     /// <summary>A delivery of an order, with a free slot if there is one.</summary>
     public Task<bool> DeliverAsync(ExecuteStep order, Guid? messageId = null, DateTimeOffset? deadline = null) =>
-        DeliverAsync(CarryOutOrder.From(order), messageId, deadline);
+        DeliverAsync(ExecuteCommand.From(order), messageId, deadline);
 
-    public Task<bool> DeliverAsync(StepOrder order, Guid? messageId = null, DateTimeOffset? deadline = null) =>
+    public Task<bool> DeliverAsync(StepCommand order, Guid? messageId = null, DateTimeOffset? deadline = null) =>
         DeliverAsync(order, Agent, messageId, deadline);
 
-    public async Task<bool> DeliverAsync(StepOrder order, AgentRegistration agent, Guid? messageId = null, DateTimeOffset? deadline = null)
+    public async Task<bool> DeliverAsync(
+        StepCommand order,
+        AgentRegistration agent,
+        Guid? messageId = null,
+        DateTimeOffset? deadline = null
+    )
     {
         using var slot = !agent.Options.Inline && agent.Slots.TryTake() ? new SlotHold(agent.Slots) : null;
         return await DeliverAsync(

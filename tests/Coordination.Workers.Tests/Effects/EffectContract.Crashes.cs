@@ -89,7 +89,7 @@ public abstract partial class EffectContract
         {
             Id = Guid.NewGuid(),
             Epoch = 1,
-            Order = CarryOutOrder.From(WorkerNode.Order("one")),
+            Command = ExecuteCommand.From(WorkerNode.Order("one")),
             Envelope = node.Get<EnvelopeFactory>().Root(Guid.NewGuid()),
             ClaimedAt = DateTimeOffset.UnixEpoch,
             AskedAt = 0,
@@ -109,7 +109,7 @@ public abstract partial class EffectContract
 
         await AppendAsync(1);
         (await Should.ThrowAsync<GuardFailedException>(AppendAsync(2))).Guard.ShouldBe(JournalStore.Fenced);
-        (await JournalAsync(node, claim.Order.RunId)).Count.ShouldBe(1);
+        (await JournalAsync(node, claim.Command.RunId)).Count.ShouldBe(1);
     }
 
     [Fact, Trait("req", "WAL-06")]
@@ -335,7 +335,7 @@ public abstract partial class EffectContract
         foreach (var attempt in new[] { 2, 3 })
         {
             await node.DeliverAsync(
-                new UndoOrder
+                new CompensateCommand
                 {
                     RunId = step.RunId,
                     StepId = step.StepId,
@@ -414,7 +414,7 @@ public abstract partial class EffectContract
         {
             Id = Guid.NewGuid(),
             Epoch = 1,
-            Order = CarryOutOrder.From(step),
+            Command = ExecuteCommand.From(step),
             Envelope = node.Get<EnvelopeFactory>().Root(step.RunId),
             ClaimedAt = DateTimeOffset.UnixEpoch,
             AskedAt = 0,
@@ -490,9 +490,9 @@ public abstract partial class EffectContract
     private static JournalRecord Blank(StepClaim claim) =>
         new()
         {
-            RunId = claim.Order.RunId,
+            RunId = claim.Command.RunId,
             Kind = JournalKind.Decision,
-            StepId = claim.Order.StepId,
+            StepId = claim.Command.StepId,
             Attempt = 1,
             Epoch = 1,
             Worker = "",

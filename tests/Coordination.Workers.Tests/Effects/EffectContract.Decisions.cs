@@ -228,13 +228,13 @@ public abstract partial class EffectContract
         {
             Id = Guid.CreateVersion7(),
             Epoch = 1,
-            Order = CarryOutOrder.From(WorkerNode.Order("one")),
+            Command = ExecuteCommand.From(WorkerNode.Order("one")),
             Envelope = node.Get<EnvelopeFactory>().Root(Guid.NewGuid()),
             ClaimedAt = default,
             AskedAt = 0,
         };
         EffectIntent Intent(string step, DecisionToken by, object? args = null, EffectTool? tool = null) =>
-            EffectIntent.Of(tool ?? Payout, args ?? Decided, "default", claim.Order.RunId, step, by);
+            EffectIntent.Of(tool ?? Payout, args ?? Decided, "default", claim.Command.RunId, step, by);
         async Task RedeemAsync(EffectIntent intent)
         {
             await using var work = node.Units.Create();

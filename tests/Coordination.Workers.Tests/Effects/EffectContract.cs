@@ -68,12 +68,12 @@ public abstract partial class EffectContract : IAsyncLifetime
     private protected static Task<IReadOnlyList<JournalRecord>> JournalAsync(WorkerNode node, Guid runId) =>
         node.Get<JournalReader>().OfRunAsync(runId, 0, 1_000, Token);
 
-    private protected static CarryOutOrder Again(ExecuteStep order, int attempt = 2, string? question = null, object? answer = null) =>
-        CarryOutOrder.From(order) with
+    private protected static ExecuteCommand Again(ExecuteStep order, int attempt = 2, string? question = null, object? answer = null) =>
+        ExecuteCommand.From(order) with
         {
             Attempt = attempt,
             Answers = question is null
-                ? CarryOutOrder.NoAnswers
+                ? ExecuteCommand.NoAnswers
                 : new Dictionary<string, JsonElement>(StringComparer.Ordinal) { [question] = JsonSerializer.SerializeToElement(answer) },
         };
 

@@ -17,13 +17,13 @@ public sealed class The_call_pipeline
         new(
             new SessionSettings
             {
-                Order = CarryOutOrder.From(WorkerNode.Order("one")),
+                Command = ExecuteCommand.From(WorkerNode.Order("one")),
                 AgentType = "worker",
                 Tenant = "default",
                 Definition = "test",
                 Epoch = 1,
                 Worker = "test",
-                Answers = CarryOutOrder.NoAnswers,
+                Answers = ExecuteCommand.NoAnswers,
                 Gates = [new Gate(() => new GateVerdict.Admit(settled.Add)), new Gate(() => last)],
                 Budgets = new UnlimitedRetries(),
                 Times = new CallTimes(),

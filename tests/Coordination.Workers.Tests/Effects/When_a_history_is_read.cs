@@ -36,6 +36,6 @@ public sealed class When_a_history_is_read
             Worker = "here",
             At = Start.AddSeconds(second),
             Key = "key",
-            Status = status is { } ended ? Words.Of(ended) : null,
+            Status = status is { } ended ? EnumNames.Of(ended) : null,
         };
 }

@@ -212,7 +212,7 @@ public sealed class A_model_asked_by_a_step
     private static SessionSettings Settings(long tokenBudget) =>
         new()
         {
-            Order = CarryOutOrder.From(WorkerNode.Order("one")),
+            Command = ExecuteCommand.From(WorkerNode.Order("one")),
             AgentType = "test",
             Tenant = "default",
             Definition = "test",

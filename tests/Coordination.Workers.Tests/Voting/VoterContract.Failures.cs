@@ -19,7 +19,7 @@ public abstract partial class VoterContract
 
     private static async Task<CastVote> AbstentionAsync(WorkerNode node, RequestVote request)
     {
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
         vote.Choice.ShouldBe("ABSTAIN");
         JsonSerializer.Serialize(vote).ShouldNotContain(Secret);
@@ -90,7 +90,7 @@ public abstract partial class VoterContract
         var node = await NodeAsync("a");
         node.Script.Vote = (_, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.For("maybe", rationale: new string('r', 3_000)));
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
         (vote.Choice, vote.Rationale!.Length).ShouldBe(("maybe", 2_000));
     }
@@ -108,7 +108,7 @@ public abstract partial class VoterContract
             return VoteAnswer.For("refund", rationale: "by the mail.");
         };
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         (await VoteOfAsync(node, request)).Rationale.ShouldBe("by the mail. (without: the ledger)");
 
         node.Script.Vote = async (_, context, _) =>
@@ -202,16 +202,16 @@ public abstract partial class VoterContract
             return VoteAnswer.For(Secret, 0.98765, "because-why", ["ledger-9"]).WithVeto("veto-why", "ledger-9");
         };
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         (await VoteOfAsync(node, request)).Choice.ShouldBe(Secret);
 
         node.Script.Vote = (_, _, _) => throw new PermanentFailure($"I wanted {Secret}", ReasonCode.QualityRejected);
         var failing = Request();
-        await node.DeliverAsync(VoteOrder.From(failing));
+        await node.DeliverAsync(VoteCommand.From(failing));
         await VoteOfAsync(node, failing);
         node.Script.Vote = (_, _, _) => throw new InvalidOperationException("outer " + Secret, new FormatException("inner " + Secret));
         failing = Request();
-        await node.DeliverAsync(VoteOrder.From(failing));
+        await node.DeliverAsync(VoteCommand.From(failing));
         await VoteOfAsync(node, failing);
         await Eventually.Until(
             () => seen.Count(line => line.Contains("ended step", StringComparison.Ordinal)) == 3,

@@ -111,7 +111,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             ).WithVeto("charged twice", "ledger/2");
         };
         var request = Request(round: 2);
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
         (vote.BallotId, vote.Round, vote.Voter, vote.Choice, vote.Confidence).ShouldBe((request.BallotId, 2, "fraud-desk", "refund", 0.9));
         (vote.Rationale, vote.Model, vote.PromptHash, vote.Signature).ShouldBe(("paid twice", "scripted-1", "ab", null));
@@ -136,10 +136,10 @@ public abstract partial class VoterContract : IAsyncLifetime
         var node = await NodeAsync("a");
         node.Script.Vote = (question, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.For(question.Round == 1 ? "refund" : "reject"));
         var first = Request();
-        await node.DeliverAsync(VoteOrder.From(first));
+        await node.DeliverAsync(VoteCommand.From(first));
         await VoteOfAsync(node, first);
-        await node.DeliverAsync(VoteOrder.From(first with { TimeoutMs = 5_000 }));
-        await node.DeliverAsync(VoteOrder.From(Request(first.BallotId, round: 2)));
+        await node.DeliverAsync(VoteCommand.From(first with { TimeoutMs = 5_000 }));
+        await node.DeliverAsync(VoteCommand.From(Request(first.BallotId, round: 2)));
         await Eventually.Until(
             async () => (await node.SaidAsync(first.BallotId, Wire.BallotsEndpoint)).Count == 2,
             WorkerNode.Patience,
@@ -157,10 +157,10 @@ public abstract partial class VoterContract : IAsyncLifetime
         node.Script.Vote = async (_, context, _) =>
             VoteAnswer.For("refund", rationale: (await context.Ask(model, [new ChatMessage(ChatRole.User, "Refund?")])).Text);
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         await VoteOfAsync(node, request);
         await node.Units.ExecuteAsync(new Statement($"DELETE FROM {node.Units.Dialect.Table("step_claim")} WHERE state = 'done'"), Token);
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         await Eventually.Until(
             async () => (await node.SaidAsync(request.BallotId, Wire.BallotsEndpoint)).Count == 2,
             WorkerNode.Patience,
@@ -179,7 +179,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         var ballotId = Guid.CreateVersion7();
         foreach (var agent in node.Get<IEnumerable<AgentRegistration>>())
         {
-            await node.DeliverAsync(VoteOrder.From(Request(ballotId, round: 10, voter: agent.Type)), agent);
+            await node.DeliverAsync(VoteCommand.From(Request(ballotId, round: 10, voter: agent.Type)), agent);
         }
 
         IReadOnlyList<object> said = [];
@@ -205,7 +205,7 @@ public abstract partial class VoterContract : IAsyncLifetime
                 VoteAnswer.For("refund", 1.0 / 3, "twice\n\u0001 \ud83d 💶", [new string('e', 600)]).WithVeto("fraud", "ledger/1")
             );
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
         VoteSignature.IsSigned(vote, key).ShouldBeTrue();
         VoteSignature.IsSigned(vote, other).ShouldBeFalse();
@@ -235,7 +235,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             await wake.Task;
             return answer;
         };
-        await dead.DeliverAsync(VoteOrder.From(request));
+        await dead.DeliverAsync(VoteCommand.From(request));
         await asked.Task.WaitAsync(WorkerNode.Patience, Token);
         // Its lease ends now: a short one would end on a busy machine before the model has answered.
         var sql = dead.Units.Dialect;
@@ -262,7 +262,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             return null;
         };
         var request = Request();
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         await begun.Task.WaitAsync(WorkerNode.Patience, Token);
         await node.ShutDownAsync();
         (await node.SaidAsync(request.BallotId, Wire.BallotsEndpoint)).ShouldBeEmpty();
@@ -275,9 +275,9 @@ public abstract partial class VoterContract : IAsyncLifetime
         var node = await NodeAsync("a", voter => voter.Inline = true);
         node.Script.Vote = (_, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.For("reject"));
         var (request, messageId) = (Request(), Guid.CreateVersion7());
-        await node.DeliverAsync(VoteOrder.From(request), messageId);
-        (await node.DeliverAsync(VoteOrder.From(request), messageId)).ShouldBeFalse();
-        (await node.DeliverAsync(VoteOrder.From(request))).ShouldBeTrue();
+        await node.DeliverAsync(VoteCommand.From(request), messageId);
+        (await node.DeliverAsync(VoteCommand.From(request), messageId)).ShouldBeFalse();
+        (await node.DeliverAsync(VoteCommand.From(request))).ShouldBeTrue();
         (await VoteOfAsync(node, request)).Choice.ShouldBe("reject");
         node.Script.Calls.Count.ShouldBe(1);
     }
@@ -288,7 +288,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         var node = await NodeAsync("a", more: services => services.AddAgent<ScriptedAgentThatVotes>("worker"));
         node.Script.Vote = (_, _, _) => Task.FromResult<VoteAnswer?>(VoteAnswer.Recuse("my own case"));
         var request = Request(voter: "worker");
-        await node.DeliverAsync(VoteOrder.From(request));
+        await node.DeliverAsync(VoteCommand.From(request));
         var vote = await VoteOfAsync(node, request);
         (vote.Choice, vote.Rationale).ShouldBe(("RECUSED", "my own case"));
         var order = WorkerNode.Order("one");

@@ -74,8 +74,8 @@ public sealed class When_a_voter_is_written
         const string stored = """
             {"runId":"0198c0de-0000-7000-8000-000000000001","stepId":"one","attempt":1,"agentType":"worker","input":{"name":"x"},"timeoutMs":1000,"compensating":false}
             """;
-        var order = StoredOrder.Read(Encoding.UTF8.GetBytes(stored)).ShouldBeOfType<CarryOutOrder>();
+        var order = StoredCommand.Read(Encoding.UTF8.GetBytes(stored)).ShouldBeOfType<ExecuteCommand>();
         order.StepId.ShouldBe("one");
-        Encoding.UTF8.GetString(StoredOrder.Write(order)).ShouldBe(stored.Trim());
+        Encoding.UTF8.GetString(StoredCommand.Write(order)).ShouldBe(stored.Trim());
     }
 }

@@ -88,10 +88,10 @@ internal static class RunPages
             file.Plan.Any(step =>
                 step.UndoneBy is not null
                 && file.Steps.Any(s => s.StepId == step.StepId && s.Status is StepWords.Done or StepWords.CompensationFailed)
-            ) || HasCalledLeft(file.History)
+            ) || HasUncompensatedChild(file.History)
         );
 
-    private static bool HasCalledLeft(IEnumerable<RunEvent> history) =>
+    private static bool HasUncompensatedChild(IEnumerable<RunEvent> history) =>
         history
             .Where(entry => entry.Event is HistoryEvents.CalledUndone or HistoryEvents.CalledNotUndone)
             .GroupBy(entry => entry.Detail.GetValueOrDefault("run"))

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Coordination.Monitor;
 
 /// <summary>From and to, either of which may be open; the upper end is left out where it says so.</summary>
-internal sealed record Span<T>(T? From, T? To, bool FromIncluded = true, bool ToIncluded = true)
+internal sealed record Interval<T>(T? From, T? To, bool FromIncluded = true, bool ToIncluded = true)
     where T : struct;
 
 /// <summary>Reads times, durations, numbers and ids of a query.</summary>
@@ -29,7 +29,7 @@ internal static class QueryValues
             _ => null,
         };
 
-    public static Span<DateTimeOffset>? Times(string op, string value, DateTimeOffset now)
+    public static Interval<DateTimeOffset>? Times(string op, string value, DateTimeOffset now)
     {
         if (value.Split("..") is [var low, var high])
         {
@@ -51,7 +51,7 @@ internal static class QueryValues
         };
     }
 
-    public static Span<long>? Numbers(string op, string value, Func<string, long?> read)
+    public static Interval<long>? Numbers(string op, string value, Func<string, long?> read)
     {
         if (value.Split("..") is [var low, var high])
         {

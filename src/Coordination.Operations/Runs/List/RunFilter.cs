@@ -16,12 +16,12 @@ internal abstract record RunCondition(bool Negated)
     /// <summary>The run's journal has any of these models or tools, or its history has any of these errors.</summary>
     internal sealed record Recorded(string Field, IReadOnlyList<string> Any, bool Negated) : RunCondition(Negated);
 
-    internal sealed record Times(string Column, IReadOnlyList<Span<DateTimeOffset>> Any, bool Negated) : RunCondition(Negated);
+    internal sealed record Times(string Column, IReadOnlyList<Interval<DateTimeOffset>> Any, bool Negated) : RunCondition(Negated);
 
-    internal sealed record Numbers(string Column, IReadOnlyList<Span<long>> Any, bool Negated) : RunCondition(Negated);
+    internal sealed record Numbers(string Column, IReadOnlyList<Interval<long>> Any, bool Negated) : RunCondition(Negated);
 
     /// <summary>Milliseconds from acceptance to the end, or to now.</summary>
-    internal sealed record Durations(IReadOnlyList<Span<long>> Any, bool Negated) : RunCondition(Negated);
+    internal sealed record Durations(IReadOnlyList<Interval<long>> Any, bool Negated) : RunCondition(Negated);
 
     /// <summary>These words one after the other; the last may be the beginning of one unless the phrase is whole. Or the run has this id, where the word may be one.</summary>
     internal sealed record Words(string Plain, bool Whole, bool Negated, IdFragment? Id = null) : RunCondition(Negated);
@@ -122,6 +122,6 @@ internal static class RunFilter
             : new RunCondition.Terms([RunWords.Term(column, "yes")], no != clause.Negated);
     }
 
-    private static IReadOnlyList<Span<long>> Numbers(QueryClause clause, Func<string, long?> read) =>
+    private static IReadOnlyList<Interval<long>> Numbers(QueryClause clause, Func<string, long?> read) =>
         [.. clause.Values.Select(value => QueryValues.Numbers(clause.Operator, value, read)!)];
 }

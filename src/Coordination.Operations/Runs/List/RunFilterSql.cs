@@ -122,7 +122,7 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
         return $"search @@ to_tsquery('simple', {Add(query, ColumnKind.Text)})";
     }
 
-    private string Between<T>(string column, Span<T> span, ColumnKind kind)
+    private string Between<T>(string column, Interval<T> span, ColumnKind kind)
         where T : struct
     {
         var ends = new List<string>(2);
@@ -134,9 +134,9 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
     }
 
     // Of ended runs it is stored; of others it follows from when they began.
-    private string Duration(Span<long> span)
+    private string Duration(Interval<long> span)
     {
-        var began = new Span<DateTimeOffset>(
+        var began = new Interval<DateTimeOffset>(
             span.To is { } to ? now - TimeSpan.FromMilliseconds(to) : null,
             span.From is { } from ? now - TimeSpan.FromMilliseconds(from) : null,
             span.ToIncluded,

@@ -12,7 +12,7 @@ internal sealed class DeadlineGate(SessionSettings settings, StepJournal journal
         if (
             settings.Deadline is not { } deadline
             || journal.Now + pause + expected < deadline
-            || journal.Now + pause + expected < deadline + await settings.StoodAsync()
+            || journal.Now + pause + expected < deadline + await settings.PauseDurationAsync()
         )
         {
             return new GateVerdict.Admit(end =>

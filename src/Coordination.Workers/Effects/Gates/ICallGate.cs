@@ -29,5 +29,5 @@ internal abstract record GateVerdict
 internal readonly record struct CallEnd(bool WasMade, JournalRecord? Outcome)
 {
     public bool HasSucceeded =>
-        Outcome?.Status is { } status && (status == Words.Of(EffectStatus.Succeeded) || status == Words.Of(EffectStatus.Accepted));
+        Outcome?.Status is { } status && (status == EnumNames.Of(EffectStatus.Succeeded) || status == EnumNames.Of(EffectStatus.Accepted));
 }

@@ -13,7 +13,8 @@ internal sealed class OncePerGate(SessionSettings settings, StepJournal journal,
             return GateVerdict.Admitted;
         }
 
-        var isOurs = holder.RunId == settings.Order.RunId && string.Equals(holder.StepId, settings.Order.StepId, StringComparison.Ordinal);
+        var isOurs =
+            holder.RunId == settings.Command.RunId && string.Equals(holder.StepId, settings.Command.StepId, StringComparison.Ordinal);
         return isOurs || holder.Until <= journal.Now
             ? GateVerdict.Admitted
             : new GateVerdict.Refuse(await RefusedAsync(call.Intent, holder));

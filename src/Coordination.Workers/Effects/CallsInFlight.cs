@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>Tracks an agent's effects in flight. A second request for one of them waits until it ends.</summary>
-internal sealed class CallsUnderWay
+internal sealed class CallsInFlight
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, Task<EffectState>> running = new(StringComparer.Ordinal);
@@ -10,7 +10,7 @@ internal sealed class CallsUnderWay
     private bool closed;
 
     /// <summary>Executes the effect. Callers with the same key take turns in order of arrival, so that each gets the result that a replay would give it.</summary>
-    public Task<EffectState> JoinAsync(EffectIntent intent, Func<Task<EffectState>> carryOut)
+    public Task<EffectState> JoinAsync(EffectIntent intent, Func<Task<EffectState>> execute)
     {
         var mine = new TaskCompletionSource<EffectState>(TaskCreationOptions.RunContinuationsAsynchronously);
         Task? previous;
@@ -35,7 +35,7 @@ internal sealed class CallsUnderWay
             try
             {
                 await (previous ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                var state = await carryOut().ConfigureAwait(false);
+                var state = await execute().ConfigureAwait(false);
                 Leave();
                 mine.SetResult(state);
             }

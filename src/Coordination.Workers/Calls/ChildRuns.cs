@@ -8,7 +8,7 @@ namespace Coordination.Workers;
 /// The child runs of a step. Each id derives from the step and the name, so that a resumed step finds them. A child run that has not ended by the
 /// time the attempt is idle suspends it with <see cref="Wait.ChildRuns"/>, and the step resumes when one of its child runs ends.
 /// </summary>
-internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
+internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
     public async Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken)
     {
@@ -26,7 +26,7 @@ internal sealed class StepCalls(RunClient runs, StepCaller step, CallSettings se
 
     private async Task<RunInfo> EndAsync(string name, RunPlan plan, bool allowed, CancellationToken cancellationToken)
     {
-        var id = CalledRun.IdOf(step, settings.Undoes, name, allowed);
+        var id = ChildRunId.IdOf(step, settings.Undoes, name, allowed);
         RunInfo? end;
         try
         {

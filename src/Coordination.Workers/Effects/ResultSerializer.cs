@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>Serializes an effect's result for the journal.</summary>
-internal static class EffectResult
+internal static class ResultSerializer
 {
     /// <summary>Adds the result to the outcome. The effect happened, so a result that cannot be stored must not make it look failed.</summary>
     public static JournalRecord Keep<T>(JournalRecord record, T result, CallNotes<T>? notes)

@@ -9,7 +9,7 @@ internal sealed partial class RunTurn
 {
     public void UndoRequested(UndoRun undo)
     {
-        if (WhyNotUndone() is { } why)
+        if (WhyNotCompensated() is { } why)
         {
             Refuse(ReasonCode.StaleGeneration, why);
             Record(HistoryEvents.UndoRefused, data: [("by", undo.RequestedBy), ("detail", why)]);
@@ -28,29 +28,30 @@ internal sealed partial class RunTurn
         if (ending.Called is null)
             actions.Add(new RunAction.StopChildren(StepId: null, Called: true, Force: false));
         else
-            UndoCalledAgain();
+            CompensateChildrenAgain();
         ContinueEnding();
     }
 
-    private string? WhyNotUndone() =>
+    private string? WhyNotCompensated() =>
         !run.IsTerminal ? $"the run is {RunJson.NameOf(run.Status)}: cancel it to compensate its completed steps"
         : run.IsActive ? "the run is already being compensated"
-        : run.PivotPassed || (run.Ending is null && !context.IsUndoneWithCaller)
+        : run.PivotPassed || (run.Ending is null && !context.IsCompensatedWithParent)
             ? $"the run is {RunJson.NameOf(run.Status)}: its completed steps can no longer be compensated"
-        : context.IsUndoneWithCaller || HasFailedToUndo || NextToUndo() is not null ? null
+        : context.IsCompensatedWithParent || HasFailedToCompensate || NextToCompensate() is not null ? null
         : "nothing is left to compensate";
 
-    private void GoOnUndoing()
+    private void ContinueCompensation()
     {
-        if (!run.PivotPassed && NextToUndo() is { } next)
+        if (!run.PivotPassed && NextToCompensate() is { } next)
             Undo(next);
         else if (
-            !run.Steps.Any(s => s.Status == StepStatus.CompensationWait) && !run.Called.Any(one => one.Standing == UndoStanding.TriedOn)
+            !run.Steps.Any(s => s.Status == StepStatus.CompensationWait)
+            && !run.Called.Any(one => one.Standing == CompensationState.TriedOn)
         )
-            EndUndoing();
+            EndCompensation();
     }
 
-    private void EndUndoing()
+    private void EndCompensation()
     {
         run = run with { Ending = run.Ending! with { UndoUntil = null } };
         Record(
@@ -59,7 +60,10 @@ internal sealed partial class RunTurn
             [
                 (
                     "left",
-                    string.Join(", ", run.Steps.Where(s => IsToUndo(s) || UndoneWork.HasCalledLeft(run, s)).Select(s => s.Id))
+                    string.Join(
+                        ", ",
+                        run.Steps.Where(s => NeedsCompensation(s) || CompensatedWork.HasUncompensatedChild(run, s)).Select(s => s.Id)
+                    )
                         is { Length: > 0 } left
                         ? left
                         : null

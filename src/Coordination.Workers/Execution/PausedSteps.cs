@@ -4,7 +4,7 @@ namespace Coordination.Workers;
 /// Resumes paused steps after their stop has ended: a few at first, then twice as many at each poll. The database selects them by the stops in force
 /// at that moment. Claims that are taken over get their runs' current deadlines.
 /// </summary>
-internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
+internal sealed class PausedSteps(ClaimStore claims, KnownStops stops)
 {
     private const int First = 20;
     private const int Most = 5_000;
@@ -47,10 +47,10 @@ internal sealed class HeldSteps(ClaimStore claims, KnownStops stops)
 
         try
         {
-            var deadlines = await claims.DeadlinesAsync([.. taken.Select(claim => claim.Order.RunId).Distinct()], cancellationToken);
+            var deadlines = await claims.DeadlinesAsync([.. taken.Select(claim => claim.Command.RunId).Distinct()], cancellationToken);
             return
             [
-                .. taken.Select(claim => deadlines.TryGetValue(claim.Order.RunId, out var at) ? claim with { RunDeadline = at } : claim),
+                .. taken.Select(claim => deadlines.TryGetValue(claim.Command.RunId, out var at) ? claim with { RunDeadline = at } : claim),
             ];
         }
         catch (Exception)

@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 /// A model's answer as the journal keeps it: the JSON of Microsoft.Extensions.AI, and in one more member the <see cref="ProviderItems"/> of its contents
 /// by position.
 /// </summary>
-internal static class RecordedAnswer
+internal static class RecordedResponse
 {
     private const string Items = "coordination:providerItems";
 

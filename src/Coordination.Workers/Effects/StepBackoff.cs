@@ -3,7 +3,7 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>Decides whether an error suspends the step for a backoff instead of failing it.</summary>
-internal static class StepRest
+internal static class StepBackoff
 {
     /// <summary>
     /// Returns the backoff if a call may be retried later, or if a target refused the agent's own request with <c>Retry-After</c>; null if the step
@@ -11,20 +11,20 @@ internal static class StepRest
     /// </summary>
     public static Wait.Backoff? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
     {
-        if (settings.Order.Compensating)
+        if (settings.Command.Compensating)
         {
             return null;
         }
 
         var (pause, why) =
-            PutOff(error) is { } failure ? (failure.RetryAfter, failure.Message)
+            BackoffIn(error) is { } failure ? (failure.RetryAfter, failure.Message)
             : error is TransientFailure
             || SdkErrors.CauseWithStatus(error) is null
             || FailureClassifier.Classify(error, options).Class != FailureClass.Transient
                 ? (null, "")
             // The delay grows with every resume, so that a target that always asks for one second is not called every second forever.
             : (
-                TargetWishes.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
+                RetryAfterHints.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
                 "a service that it calls asked it to retry later"
             );
         return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline)
@@ -33,13 +33,13 @@ internal static class StepRest
     }
 
     /// <summary>The backoff that an error is or wraps: a failure whose call may be made again after a known time.</summary>
-    public static EffectFailure? PutOff(Exception error) =>
+    public static EffectFailure? BackoffIn(Exception error) =>
         error switch
         {
             EffectFailure { Retryable: true, RetryAfter: not null } failure => failure,
-            AggregateException several when several.Flatten().InnerExceptions.Select(PutOff).ToList() is var all && !all.Contains(null) =>
-                all[0],
-            { InnerException: { } inner } and not EffectFailure => PutOff(inner),
+            AggregateException several
+                when several.Flatten().InnerExceptions.Select(BackoffIn).ToList() is var all && !all.Contains(null) => all[0],
+            { InnerException: { } inner } and not EffectFailure => BackoffIn(inner),
             _ => null,
         };
 }

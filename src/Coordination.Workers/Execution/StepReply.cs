@@ -8,7 +8,7 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>A worker's reply about an attempt, and the name of its outcome for metrics and logs.</summary>
-internal sealed record StepAnswer(object Message, string Outcome)
+internal sealed record StepReply(object Message, string Outcome)
 {
     /// <summary>Larger outputs are stored outside their message.</summary>
     private const int MostOutput = 192 * 1024;
@@ -20,7 +20,7 @@ internal sealed record StepAnswer(object Message, string Outcome)
     public IReadOnlyDictionary<string, byte[]> Bodies { get; private init; } = ImmutableDictionary<string, byte[]>.Empty;
 
     /// <summary>Returns the reply with the large parts of its output replaced by body references.</summary>
-    public StepAnswer Light()
+    public StepReply Light()
     {
         if (Message is not StepCompleted done)
         {
@@ -39,7 +39,7 @@ internal sealed record StepAnswer(object Message, string Outcome)
     }
 
     /// <summary>Adds the time that the worker spent on the attempt. A vote reveals nothing about its voter, so it stays unchanged.</summary>
-    public StepAnswer After(TimeSpan worked)
+    public StepReply After(TimeSpan worked)
     {
         var ms = (long)worked.TotalMilliseconds;
         return Message switch
@@ -52,8 +52,8 @@ internal sealed record StepAnswer(object Message, string Outcome)
         };
     }
 
-    public static StepAnswer Completed(
-        CarryOutOrder order,
+    public static StepReply Completed(
+        ExecuteCommand command,
         JsonElement output,
         IReadOnlyList<string>? missing = null,
         IReadOnlyList<string>? forgotten = null
@@ -61,9 +61,9 @@ internal sealed record StepAnswer(object Message, string Outcome)
         new(
             new StepCompleted
             {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
+                RunId = command.RunId,
+                StepId = command.StepId,
+                Attempt = command.Attempt,
                 Output = output,
                 Missing = missing is { Count: > 0 } ? missing : null,
                 Forgotten = forgotten is { Count: > 0 } ? forgotten : null,
@@ -71,28 +71,28 @@ internal sealed record StepAnswer(object Message, string Outcome)
             missing is { Count: > 0 } ? "degraded" : "completed"
         );
 
-    public static StepAnswer Compensated(UndoOrder order) =>
+    public static StepReply Compensated(CompensateCommand command) =>
         new(
             new StepCompensated
             {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
+                RunId = command.RunId,
+                StepId = command.StepId,
+                Attempt = command.Attempt,
             },
             "compensated"
         );
 
-    public static StepAnswer Voted(AgentRegistration agent, VoteOrder order, VoteAnswer answer) =>
-        new(Votes.Signed(agent, Votes.Of(agent, order, answer)), "completed");
+    public static StepReply Voted(AgentRegistration agent, VoteCommand command, VoteAnswer answer) =>
+        new(Votes.Signed(agent, Votes.Of(agent, command, answer)), "completed");
 
     /// <summary>Builds the abstention of a voter that failed. It gives a reason code and an incident id; the error's details stay in the worker.</summary>
-    public static StepAnswer Abstained(AgentRegistration agent, VoteOrder order, Verdict verdict, string incidentId) =>
+    public static StepReply Abstained(AgentRegistration agent, VoteCommand command, Verdict verdict, string incidentId) =>
         new(
             Votes.SignedIfPossible(
                 agent,
                 Votes.Of(
                     agent,
-                    order,
+                    command,
                     VoteAnswer.Abstain(
                         agent.Votes
                             ? $"could not vote: {verdict.Reason} (incident {incidentId})"
@@ -103,18 +103,18 @@ internal sealed record StepAnswer(object Message, string Outcome)
             verdict.Class
         );
 
-    public static StepAnswer Failed(StepOrder order, Verdict verdict, string incidentId) =>
+    public static StepReply Failed(StepCommand command, Verdict verdict, string incidentId) =>
         new(
             new StepFailed
             {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
+                RunId = command.RunId,
+                StepId = command.StepId,
+                Attempt = command.Attempt,
                 Class = verdict.Class,
                 Reason = verdict.Reason,
                 IncidentId = incidentId,
                 Detail = verdict.Detail,
-                Compensating = order.Compensating ? true : null,
+                Compensating = command.Compensating ? true : null,
                 Contract = verdict.Unread,
                 RetryAfterMs = verdict.RetryAfter is { } after
                     ? Math.Clamp((long)after.TotalMilliseconds, 1, (long)TimeSpan.FromDays(7).TotalMilliseconds)
@@ -123,15 +123,15 @@ internal sealed record StepAnswer(object Message, string Outcome)
             verdict.Class
         );
 
-    public static StepAnswer Asks(StepOrder order, InputRequiredException question)
+    public static StepReply Asks(StepCommand command, InputRequiredException question)
     {
         var (preview, whole) = (Text.Bounded(question.Question, 2_000), WholeText(question.Question));
         return new(
             new InputRequired
             {
-                RunId = order.RunId,
-                StepId = order.StepId,
-                Attempt = order.Attempt,
+                RunId = command.RunId,
+                StepId = command.StepId,
+                Attempt = command.Attempt,
                 QuestionId = Text.Bounded(question.QuestionId, 100),
                 Question = preview,
                 FullText = whole == preview ? null : whole,

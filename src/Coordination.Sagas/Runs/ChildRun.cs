@@ -1,7 +1,7 @@
 namespace Coordination.Sagas.Runs;
 
 /// <summary>The compensation state of a child run.</summary>
-internal enum UndoStanding
+internal enum CompensationState
 {
     /// <summary>The run has not ended. It is being cancelled and compensates itself.</summary>
     Unfinished,
@@ -24,7 +24,7 @@ internal enum UndoStanding
 }
 
 /// <summary>A run's position relative to its pivot, which determines whether it can be compensated.</summary>
-internal enum PivotStanding
+internal enum PivotState
 {
     Ahead,
     InDoubt,
@@ -38,32 +38,32 @@ internal enum PivotStanding
 /// <param name="Standing">Its compensation state.</param>
 /// <param name="Pivot">The furthest pivot state of the run and its descendants.</param>
 /// <param name="HistoryCount">The number of entries in its history.</param>
-internal sealed record CalledRun(
+internal sealed record ChildRun(
     Guid RunId,
     string StepId,
     DateTimeOffset? EndedAt,
-    UndoStanding Standing,
-    PivotStanding Pivot,
+    CompensationState Standing,
+    PivotState Pivot,
     int HistoryCount
 );
 
 /// <summary>The parent's last known state of a child run that is compensated with it.</summary>
-internal sealed record CalledState
+internal sealed record ChildState
 {
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
-    public UndoStanding Standing { get; init; }
-    public PivotStanding Pivot { get; init; }
+    public CompensationState Standing { get; init; }
+    public PivotState Pivot { get; init; }
     public int HistoryCount { get; init; }
 
     /// <summary>Whether the child had completed and was asked to compensate.</summary>
     public bool? IsAsked { get; init; }
 
     /// <summary>Whether the compensation of earlier work must wait for this child.</summary>
-    public bool HoldsOthers() => Standing is UndoStanding.Unfinished or UndoStanding.Undoing;
+    public bool HoldsOthers() => Standing is CompensationState.Unfinished or CompensationState.Undoing;
 
-    public static CalledState Of(CalledRun found) =>
+    public static ChildState Of(ChildRun found) =>
         new()
         {
             RunId = found.RunId,
@@ -75,8 +75,8 @@ internal sealed record CalledState
         };
 
     /// <summary>Merges the child's row. A child that has not yet received the compensation request still reports its old state, which is ignored.</summary>
-    public CalledState After(CalledRun found) =>
-        found.HistoryCount == HistoryCount || (Standing == UndoStanding.Undoing && found.Standing == UndoStanding.Done)
+    public ChildState After(ChildRun found) =>
+        found.HistoryCount == HistoryCount || (Standing == CompensationState.Undoing && found.Standing == CompensationState.Done)
             ? this with
             {
                 Pivot = found.Pivot,

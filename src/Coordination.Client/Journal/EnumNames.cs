@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>Converts enum members to their stored names.</summary>
-internal static class Words
+internal static class EnumNames
 {
     public static string Of<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();

@@ -10,7 +10,7 @@ namespace Coordination.Sagas.Claims;
 /// Limits in-flight commands to external workers, which do not store commands they cannot start and whose timeout starts on send. A type's window grows by one after a
 /// fast reply and halves after a slow one (AIMD). Other commands wait as delayed messages, and each reply releases the next.
 /// </summary>
-internal sealed class OrderWindow(IUnitOfWorkFactory units)
+internal sealed class CommandWindow(IUnitOfWorkFactory units)
 {
     private const int Narrowest = 4;
     private const int Widest = 1_000;
@@ -36,30 +36,30 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
 
     /// <summary>Sends a command now, or holds it until the window has capacity.</summary>
     /// <param name="work">The unit of work of the decision.</param>
-    /// <param name="order">The message.</param>
+    /// <param name="command">The message.</param>
     /// <param name="attempt">The attempt that the command starts.</param>
     /// <param name="time">The agent's timeout, counted from when the command is sent.</param>
     /// <param name="atMost">The longest time the command may be held.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async ValueTask SendAsync(
         IUnitOfWork work,
-        OutgoingMessage order,
+        OutgoingMessage command,
         AttemptKey attempt,
         TimeSpan time,
         TimeSpan atMost,
         CancellationToken cancellationToken
     )
     {
-        var goes = await RoomAsync(work, attempt.AgentType, cancellationToken) > 0;
+        var goes = await HasCapacityAsync(work, attempt.AgentType, cancellationToken) > 0;
         if (goes && Width(attempt.AgentType) <= Exact && sql.OneAtATime(ExactLock) is { } turn)
         {
             await work.QueryAsync(turn, _ => true, cancellationToken);
-            goes = await RoomAsync(work, attempt.AgentType, cancellationToken) > 0;
+            goes = await HasCapacityAsync(work, attempt.AgentType, cancellationToken) > 0;
         }
         if (!goes)
             holding[attempt.AgentType] = 0;
         var token = TokenOf(attempt);
-        work.Send(goes ? order : order with { Token = token, Delay = atMost, Ordered = false });
+        work.Send(goes ? command : command with { Token = token, Delay = atMost, Ordered = false });
         work.Execute(
             new Statement(
                 $"INSERT INTO {table} (token, agent_type, time_ms, sent_at, created_at) VALUES (@token, @type, @time, {(goes ? sql.Now : "NULL")}, {sql.Now})",
@@ -71,22 +71,22 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
     }
 
     /// <summary>Looks up a command's state. If it is held, releases as many held commands as the window allows.</summary>
-    public async ValueTask<AttemptLook> LookAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
+    public async ValueTask<AttemptPoll> PollAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
     {
         var found = await work.QueryAsync(
             new Statement($"SELECT sent_at, time_ms FROM {table} WHERE token = @token", ("token", TokenOf(attempt), ColumnKind.Uuid)),
-            row => new AttemptLook(AttemptPlace.Held)
+            row => new AttemptPoll(AttemptState.Held)
             {
                 Until = row.IsDBNull(0) ? null : sql.ReadTime(row, 0).AddMilliseconds(row.GetInt64(1)),
             },
             cancellationToken
         );
-        if (found is not [var look, ..])
+        if (found is not [var poll, ..])
             return default;
-        if (look.Until is not null)
-            return look with { Place = AttemptPlace.Sent };
+        if (poll.Until is not null)
+            return poll with { State = AttemptState.Sent };
         await NextAsync(work, attempt.AgentType, cancellationToken);
-        return look;
+        return poll;
     }
 
     /// <summary>Withdraws a held command. Returns false if it was already sent.</summary>
@@ -128,7 +128,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
     /// <summary>Releases as many held commands as the window allows, the oldest first.</summary>
     private async ValueTask NextAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
-        if (await RoomAsync(work, agentType, cancellationToken) is > 0 and var room)
+        if (await HasCapacityAsync(work, agentType, cancellationToken) is > 0 and var room)
             await LetGoAsync(work, agentType, room, cancellationToken);
     }
 
@@ -151,7 +151,7 @@ internal sealed class OrderWindow(IUnitOfWorkFactory units)
             work.MoveTimer(token, TimeSpan.Zero);
     }
 
-    private async ValueTask<int> RoomAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
+    private async ValueTask<int> HasCapacityAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
         var sent = await work.QueryAsync(
             new Statement(

@@ -5,7 +5,7 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>The command to vote in a round of a ballot. The ballot's id serves as the run id.</summary>
-internal sealed record VoteOrder : StepOrder
+internal sealed record VoteCommand : StepCommand
 {
     public Guid BallotId => RunId;
 
@@ -14,17 +14,17 @@ internal sealed record VoteOrder : StepOrder
     /// <summary>The stored request. It is deserialized only when the voter is asked, so that an unreadable one still gets a reply.</summary>
     public required JsonElement Asked { get; init; }
 
-    public RequestVote Request => Asked.Deserialize<RequestVote>(StoredOrder.Json)!;
+    public RequestVote Request => Asked.Deserialize<RequestVote>(StoredCommand.Json)!;
 
     /// <summary>Builds the command. It is the same per voter and round, so a repeated request finds the existing claim.</summary>
-    public static VoteOrder From(RequestVote message) =>
+    public static VoteCommand From(RequestVote message) =>
         new()
         {
             RunId = message.BallotId,
             StepId = VoteStep.Of(message.Round, message.Voter),
             Attempt = 1,
             AgentType = message.Voter,
-            Asked = JsonSerializer.SerializeToElement(message, StoredOrder.Json),
+            Asked = JsonSerializer.SerializeToElement(message, StoredCommand.Json),
             TimeoutMs = message.TimeoutMs,
             Round = message.Round,
         };

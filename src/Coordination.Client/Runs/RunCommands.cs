@@ -7,7 +7,7 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>Adds commands for runs, from people and programs, to a unit of work.</summary>
-internal sealed class RunOrders(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
+internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory envelopes)
 {
     private const string UniqueViolation = "23505";
     private const int MostTries = 10;

@@ -4,14 +4,14 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>The command to compensate a step.</summary>
-internal sealed record UndoOrder : StepOrder
+internal sealed record CompensateCommand : StepCommand
 {
     public required JsonElement Input { get; init; }
 
     /// <summary>What the step had returned.</summary>
     public required JsonElement? Output { get; init; }
 
-    public static UndoOrder From(CompensateStep message) =>
+    public static CompensateCommand From(CompensateStep message) =>
         new()
         {
             RunId = message.RunId,

@@ -1,7 +1,7 @@
 namespace Coordination.Persistence;
 
 /// <inheritdoc/>
-internal sealed class CommitPlace(CommitRequest sender, Guid messageId) : EarlyPlace
+internal sealed class CommitReservation(CommitRequest sender, Guid messageId) : EarlyReservation
 {
     private int over;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Interprets a child run's row for its parent, and the parent's row for the child. Pure.</summary>
-internal static class CalledRows
+internal static class ChildRows
 {
     /// <param name="runId">The child run.</param>
     /// <param name="stepId">The parent step.</param>
@@ -11,7 +11,7 @@ internal static class CalledRows
     /// <param name="ending">Its <see cref="RunEnding"/>.</param>
     /// <param name="historyCount">The number of entries in its history.</param>
     /// <param name="written">The JSON of its plan and steps, if the plan may have a pivot.</param>
-    public static CalledRun Of(
+    public static ChildRun Of(
         Guid runId,
         string stepId,
         DateTimeOffset? endedAt,
@@ -21,15 +21,15 @@ internal static class CalledRows
     )
     {
         var early = Ending(ending);
-        var own = written is { } texts ? PivotOf(texts.Plan, texts.Steps) : PivotStanding.Ahead;
-        return new CalledRun(
+        var own = written is { } texts ? PivotOf(texts.Plan, texts.Steps) : PivotState.Ahead;
+        return new ChildRun(
             runId,
             stepId,
             endedAt,
-            endedAt is null ? UndoStanding.Unfinished
-                : early is null ? UndoStanding.Done
+            endedAt is null ? CompensationState.Unfinished
+                : early is null ? CompensationState.Done
                 // An earlier release ended this run. Its terminal event has already listed the uncompensated steps.
-                : early.Standing ?? UndoStanding.Undone,
+                : early.Standing ?? CompensationState.Undone,
             early?.Pivot is { } told && told > own ? told : own,
             historyCount
         );
@@ -38,17 +38,17 @@ internal static class CalledRows
     /// <summary>Whether a compensating parent has asked the given child run to compensate.</summary>
     public static bool Asks(string ending, Guid runId) =>
         (Ending(ending)?.Called ?? []).Any(one =>
-            one.RunId == runId && one.Standing is UndoStanding.Undoing or UndoStanding.TriedOn or UndoStanding.Left
+            one.RunId == runId && one.Standing is CompensationState.Undoing or CompensationState.TriedOn or CompensationState.Left
         );
 
-    private static PivotStanding PivotOf(string plan, string steps)
+    private static PivotState PivotOf(string plan, string steps)
     {
         var pivot = JsonSerializer.Deserialize(plan, RunJson.Default.RunPlan)!.Steps.FirstOrDefault(step => step.Pivot is true)?.Id;
         return JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(step => step.Id == pivot) switch
         {
-            { Status: StepStatus.Done } => PivotStanding.Passed,
-            { InDoubt: true } => PivotStanding.InDoubt,
-            _ => PivotStanding.Ahead,
+            { Status: StepStatus.Done } => PivotState.Passed,
+            { InDoubt: true } => PivotState.InDoubt,
+            _ => PivotState.Ahead,
         };
     }
 

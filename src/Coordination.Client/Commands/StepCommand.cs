@@ -1,9 +1,9 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// The command of an attempt: execute a step (<see cref="CarryOutOrder"/>), compensate one (<see cref="UndoOrder"/>) or vote (<see cref="VoteOrder"/>).
+/// The command of an attempt: execute a step (<see cref="ExecuteCommand"/>), compensate one (<see cref="CompensateCommand"/>) or vote (<see cref="VoteCommand"/>).
 /// </summary>
-internal abstract record StepOrder
+internal abstract record StepCommand
 {
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
@@ -12,5 +12,5 @@ internal abstract record StepOrder
     public required long TimeoutMs { get; init; }
 
     /// <summary>Identifies an attempt, together with run, step and number: a step and its compensation have separate claims and journals.</summary>
-    public bool Compensating => this is UndoOrder;
+    public bool Compensating => this is CompensateCommand;
 }

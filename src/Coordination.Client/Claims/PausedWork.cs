@@ -4,7 +4,7 @@ using Coordination.Persistence;
 namespace Coordination.Workers;
 
 /// <summary>Reads the scopes in which stops paused steps and votes, as recorded in their claims. A parent inherits the scopes of the child runs it awaits.</summary>
-internal sealed class HeldWork : IDisposable
+internal sealed class PausedWork : IDisposable
 {
     private const int Most = 50_000;
 
@@ -13,17 +13,17 @@ internal sealed class HeldWork : IDisposable
 
     private readonly IUnitOfWorkFactory units;
     private readonly SqlDialect sql;
-    private readonly SemaphoreSlim places = new(AtOnce, AtOnce);
-    private readonly Lately<ILookup<Guid, string>> all;
+    private readonly SemaphoreSlim slots = new(AtOnce, AtOnce);
+    private readonly TimedCache<ILookup<Guid, string>> all;
 
-    public HeldWork(IUnitOfWorkFactory units, TimeProvider time)
+    public PausedWork(IUnitOfWorkFactory units, TimeProvider time)
     {
         (this.units, sql) = (units, units.Dialect);
-        all = new(time, async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Places));
+        all = new(time, async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Scopes));
     }
 
     /// <summary>Returns the work's scopes from a cache that is a few seconds old. That is sufficient until its deadline is reached.</summary>
-    public async ValueTask<IEnumerable<string>> LatelyAsync(Guid[] claimedAs, CancellationToken cancellationToken)
+    public async ValueTask<IEnumerable<string>> CachedAsync(Guid[] claimedAs, CancellationToken cancellationToken)
     {
         var known = await all.GetAsync(cancellationToken);
         return claimedAs.SelectMany(id => known[id]);
@@ -32,14 +32,14 @@ internal sealed class HeldWork : IDisposable
     /// <summary>Returns the work's current scopes.</summary>
     public async ValueTask<IEnumerable<string>> NowAsync(Guid[] claimedAs, CancellationToken cancellationToken)
     {
-        await places.WaitAsync(cancellationToken);
+        await slots.WaitAsync(cancellationToken);
         try
         {
-            return (await ReadAsync(new Statement(Some, ("ids", claimedAs, ColumnKind.Uuid)), cancellationToken)).Select(row => row.Places);
+            return (await ReadAsync(new Statement(Some, ("ids", claimedAs, ColumnKind.Uuid)), cancellationToken)).Select(row => row.Scopes);
         }
         finally
         {
-            places.Release();
+            slots.Release();
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class HeldWork : IDisposable
             )} WHERE held_places IS NOT NULL AND run_id IN (SELECT run_id FROM awaited)
             """;
 
-    private async Task<IReadOnlyList<(Guid RunId, string Places)>> ReadAsync(Statement statement, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<(Guid RunId, string Scopes)>> ReadAsync(Statement statement, CancellationToken cancellationToken)
     {
         try
         {
@@ -80,6 +80,6 @@ internal sealed class HeldWork : IDisposable
     public void Dispose()
     {
         all.Dispose();
-        places.Dispose();
+        slots.Dispose();
     }
 }

@@ -4,20 +4,20 @@ using System.Net.Http.Headers;
 namespace Coordination.Workers;
 
 /// <summary>Tracks the <c>Retry-After</c> delays that an attempt's targets request, including for calls that the agent's own code makes.</summary>
-internal sealed class TargetWishes
+internal sealed class RetryAfterHints
 {
-    private static readonly AsyncLocal<TargetWishes?> Ambient = new();
+    private static readonly AsyncLocal<RetryAfterHints?> Ambient = new();
 
     // OpenAI and Azure send these, which are more precise than the standard header's whole seconds.
     private static readonly string[] InMilliseconds = ["retry-after-ms", "x-ms-retry-after-ms"];
     private readonly Lock gate = new();
-    private (TimeSpan Wish, long HeardAt)? last;
+    private (TimeSpan Hint, long ObservedAt)? last;
 
     /// <summary>Starts tracking for the current attempt.</summary>
     public static void Begin()
     {
         ResponseWatch.Begin();
-        Ambient.Value = new TargetWishes();
+        Ambient.Value = new RetryAfterHints();
     }
 
     /// <summary>The remainder of the most recently requested delay; null if there is none.</summary>
@@ -32,7 +32,9 @@ internal sealed class TargetWishes
 
             lock (mine.gate)
             {
-                return mine.last is { } heard && heard.Wish - TimeProvider.System.GetElapsedTime(heard.HeardAt) is { Ticks: > 0 } left
+                return
+                    mine.last is { } observed
+                    && observed.Hint - TimeProvider.System.GetElapsedTime(observed.ObservedAt) is { Ticks: > 0 } left
                     ? left
                     : null;
             }
@@ -52,19 +54,19 @@ internal sealed class TargetWishes
     }
 
     /// <summary>Records the delay in an error response in this async flow.</summary>
-    public static void Heard(HttpResponseHeaders headers)
+    public static void Observe(HttpResponseHeaders headers)
     {
-        if (Of(headers) is not { } wish)
+        if (Of(headers) is not { } hint)
         {
             return;
         }
 
-        EffectScope.Current?.Heard(wish);
+        EffectScope.Current?.Observe(hint);
         if (Ambient.Value is { } mine)
         {
             lock (mine.gate)
             {
-                mine.last = (wish, TimeProvider.System.GetTimestamp());
+                mine.last = (hint, TimeProvider.System.GetTimestamp());
             }
         }
     }
@@ -72,7 +74,7 @@ internal sealed class TargetWishes
     /// <summary>Reads the delay that a response requests, capped at one day.</summary>
     public static TimeSpan? Of(HttpResponseHeaders headers)
     {
-        var wish =
+        var hint =
             headers.RetryAfter?.Delta is { } delta ? delta
             : headers.RetryAfter?.Date is { } date ? date - TimeProvider.System.GetUtcNow()
             : (TimeSpan?)null;
@@ -83,11 +85,11 @@ internal sealed class TargetWishes
                 && double.TryParse(values.First(), NumberStyles.Float, CultureInfo.InvariantCulture, out var wait)
             )
             {
-                wish = TimeSpan.FromMilliseconds(Math.Clamp(wait, 0, TimeSpan.FromDays(1).TotalMilliseconds));
+                hint = TimeSpan.FromMilliseconds(Math.Clamp(wait, 0, TimeSpan.FromDays(1).TotalMilliseconds));
             }
         }
 
-        return wish is { } some ? TimeSpan.FromTicks(Math.Clamp(some.Ticks, 0, TimeSpan.TicksPerDay)) : null;
+        return hint is { } some ? TimeSpan.FromTicks(Math.Clamp(some.Ticks, 0, TimeSpan.TicksPerDay)) : null;
     }
 
     /// <summary>Removes the delay headers, so that an SDK does not sleep inside the effect's call.</summary>

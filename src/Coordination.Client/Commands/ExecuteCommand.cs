@@ -4,7 +4,7 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>The command to execute a step.</summary>
-internal sealed record CarryOutOrder : StepOrder
+internal sealed record ExecuteCommand : StepCommand
 {
     public required JsonElement Input { get; init; }
 
@@ -20,7 +20,7 @@ internal sealed record CarryOutOrder : StepOrder
     /// <summary>The plan's retry policy; null if it has none.</summary>
     public RetryPolicy? Retry { get; init; }
 
-    public static CarryOutOrder From(ExecuteStep message) =>
+    public static ExecuteCommand From(ExecuteStep message) =>
         new()
         {
             RunId = message.RunId,

@@ -3,11 +3,11 @@ namespace Coordination.Sagas.Runs;
 /// <summary>The compensation result of a run that ends early.</summary>
 /// <param name="Steps">The steps whose own work and child runs are fully compensated, in the order of compensation.</param>
 /// <param name="Left">The steps that still need compensation, the last completed first.</param>
-internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<string> Left)
+internal sealed record CompensatedWork(IReadOnlyList<string> Steps, IReadOnlyList<string> Left)
 {
-    private static readonly UndoneWork None = new([], []);
+    private static readonly CompensatedWork None = new([], []);
 
-    public static UndoneWork Of(RunState run)
+    public static CompensatedWork Of(RunState run)
     {
         if (run.Ending is null)
             return None;
@@ -15,11 +15,11 @@ internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<str
             .Plan.Steps.Where(step => step.Compensation is not null)
             .Select(step => step.Id)
             .ToHashSet(StringComparer.Ordinal);
-        bool IsLeft(StepState step) => HasCalledLeft(run, step) || (undoable.Contains(step.Id) && HasOwnLeft(step));
-        return new UndoneWork(
+        bool IsLeft(StepState step) => HasUncompensatedChild(run, step) || (undoable.Contains(step.Id) && HasOwnLeft(step));
+        return new CompensatedWork(
             [
                 .. run
-                    .Steps.Where(step => (step.Status == StepStatus.Compensated || HasCalledUndone(run, step)) && !IsLeft(step))
+                    .Steps.Where(step => (step.Status == StepStatus.Compensated || HasCompensatedChild(run, step)) && !IsLeft(step))
                     // A step that has not completed counts as the latest.
                     .OrderByDescending(step => step.CompletedAs ?? int.MaxValue)
                     .Select(step => step.Id),
@@ -29,11 +29,11 @@ internal sealed record UndoneWork(IReadOnlyList<string> Steps, IReadOnlyList<str
     }
 
     /// <summary>Whether a child run of the step is not compensated.</summary>
-    public static bool HasCalledLeft(RunState run, StepState step) =>
-        run.Called.Any(one => one.StepId == step.Id && one.Standing != UndoStanding.Undone);
+    public static bool HasUncompensatedChild(RunState run, StepState step) =>
+        run.Called.Any(one => one.StepId == step.Id && one.Standing != CompensationState.Undone);
 
-    private static bool HasCalledUndone(RunState run, StepState step) =>
-        run.Called.Any(one => one.StepId == step.Id && one is { IsAsked: true, Standing: UndoStanding.Undone });
+    private static bool HasCompensatedChild(RunState run, StepState step) =>
+        run.Called.Any(one => one.StepId == step.Id && one is { IsAsked: true, Standing: CompensationState.Undone });
 
     private static bool HasOwnLeft(StepState step) =>
         step.InDoubt

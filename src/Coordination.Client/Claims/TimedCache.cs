@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>Caches a value for a few seconds. Concurrent callers share one read and one connection.</summary>
-internal sealed class Lately<T>(TimeProvider time, Func<CancellationToken, Task<T>> read) : IDisposable
+internal sealed class TimedCache<T>(TimeProvider time, Func<CancellationToken, Task<T>> read) : IDisposable
     where T : class
 {
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(5);

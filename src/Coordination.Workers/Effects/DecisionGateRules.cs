@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 /// <param name="Policy">The policy's name.</param>
 /// <param name="RunId">The run whose step the ballot was held for; null if there is none.</param>
 /// <param name="StepId">That step.</param>
-internal sealed record BallotDecision(
+internal sealed record StoredDecision(
     string Tenant,
     string Outcome,
     string? Option,
@@ -26,21 +26,28 @@ internal sealed record DecisionUse(string EffectKey, Guid RunId, string StepId, 
 /// <summary>Whether a decision allows an effect.</summary>
 /// <param name="Refusal">Why the effect is refused, with the remedy; null if it is allowed.</param>
 /// <param name="Redeems">The effect consumes the decision; the use is stored with the intent.</param>
-internal readonly record struct Admission(string? Refusal, bool Redeems);
+internal readonly record struct DecisionAdmission(string? Refusal, bool Redeems);
 
 /// <summary>Which effect a decision allows. Pure.</summary>
-internal static class DecisionRules
+internal static class DecisionGateRules
 {
     /// <summary>The tier of a tool that needs no decision and got one.</summary>
     public const string LowestTier = "T0";
 
-    public static Admission Judge(EffectIntent intent, string tenant, Guid runId, string stepId, BallotDecision? decision, DecisionUse? use)
+    public static DecisionAdmission Judge(
+        EffectIntent intent,
+        string tenant,
+        Guid runId,
+        string stepId,
+        StoredDecision? decision,
+        DecisionUse? use
+    )
     {
         var token = intent.Decision!;
         if (string.Equals(use?.EffectKey, intent.Key, StringComparison.Ordinal))
         {
             // The same effect is being resumed or retried.
-            return new Admission(null, Redeems: false);
+            return new DecisionAdmission(null, Redeems: false);
         }
 
         var ballot = $"Ballot {token.BallotId}";
@@ -63,6 +70,6 @@ internal static class DecisionRules
             : use is not null
                 ? $"{ballot} was used for step '{use.StepId}' of run {use.RunId} at {use.UsedAt:u}: a decision allows one effect, open another ballot."
             : null;
-        return new Admission(refusal, Redeems: refusal is null);
+        return new DecisionAdmission(refusal, Redeems: refusal is null);
     }
 }

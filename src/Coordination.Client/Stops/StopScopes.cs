@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>Builds the stop scopes ("places") of a piece of work. A stop on any of these scopes covers the work.</summary>
-internal static class StopPlaces
+internal static class StopScopes
 {
     public const string Everything = "everything";
     private const string OwnerPrefix = "owner:";
@@ -50,18 +50,18 @@ internal static class StopPlaces
     public static bool IsModelCall(string? tool) => tool is not null && NameOfTool(tool) == Models;
 
     /// <summary>Returns the model name in a model scope, or null for any other scope.</summary>
-    public static string? ModelIn(string place) =>
-        place.StartsWith(ModelPrefix, StringComparison.Ordinal) ? place[ModelPrefix.Length..] : null;
+    public static string? ModelIn(string scope) =>
+        scope.StartsWith(ModelPrefix, StringComparison.Ordinal) ? scope[ModelPrefix.Length..] : null;
 
-    public static string Line(string place) => $"\n{place}\n";
+    public static string Line(string scope) => $"\n{scope}\n";
 
-    public static string Lines(IEnumerable<string> places) => string.Concat(places.Select(place => place + "\n"));
+    public static string Lines(IEnumerable<string> scopes) => string.Concat(scopes.Select(scope => scope + "\n"));
 
-    public static bool IsOwner(string place) => place.StartsWith(OwnerPrefix, StringComparison.Ordinal);
+    public static bool IsOwner(string scope) => scope.StartsWith(OwnerPrefix, StringComparison.Ordinal);
 
     /// <summary>Whether the scope covers individual calls. The affected runs are known only once one of their calls is paused.</summary>
-    public static bool IsOfCalls(string place) =>
-        place.StartsWith(ToolPrefix, StringComparison.Ordinal) || place.StartsWith(ModelPrefix, StringComparison.Ordinal);
+    public static bool IsOfCalls(string scope) =>
+        scope.StartsWith(ToolPrefix, StringComparison.Ordinal) || scope.StartsWith(ModelPrefix, StringComparison.Ordinal);
 
     /// <summary>Removes control characters, so that an untrusted name cannot be read as several scopes.</summary>
     private static string InOneLine(string name) => name.Any(char.IsControl) ? string.Concat(name.Where(c => !char.IsControl(c))) : name;

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
-internal sealed class KeptValues(StepJournal journal, Suspension suspension)
+internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
 {
     private const string Prefix = "kept:";
     private const int MostName = 100;

@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>Derives the id of a child run, which is the same in every attempt and every process.</summary>
-internal static class CalledRun
+internal static class ChildRunId
 {
     public static Guid IdOf(StepCaller step, bool undoes, string name, bool allowed) =>
         DerivedRun.IdOf(

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>Describes a JSON error without the serializer's message, which names .NET types and may repeat content.</summary>
-internal static class JsonFault
+internal static class JsonErrors
 {
     public static string Describe(JsonException fault, Type expected)
     {

@@ -5,7 +5,7 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>The format in which every command is stored with its claim, since the first release.</summary>
-internal sealed record StoredOrder
+internal sealed record StoredCommand
 {
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
@@ -33,24 +33,24 @@ internal sealed record StoredOrder
         MaxDepth = 64,
     };
 
-    public static byte[] Write(StepOrder order) => JsonSerializer.SerializeToUtf8Bytes(Of(order), Json);
+    public static byte[] Write(StepCommand command) => JsonSerializer.SerializeToUtf8Bytes(Of(command), Json);
 
-    public static StepOrder Read(ReadOnlySpan<byte> stored) => JsonSerializer.Deserialize<StoredOrder>(stored, Json)!.Order;
+    public static StepCommand Read(ReadOnlySpan<byte> stored) => JsonSerializer.Deserialize<StoredCommand>(stored, Json)!.Command;
 
-    private static StoredOrder Of(StepOrder order)
+    private static StoredCommand Of(StepCommand command)
     {
-        var stored = new StoredOrder
+        var stored = new StoredCommand
         {
-            RunId = order.RunId,
-            StepId = order.StepId,
-            Attempt = order.Attempt,
-            AgentType = order.AgentType,
+            RunId = command.RunId,
+            StepId = command.StepId,
+            Attempt = command.Attempt,
+            AgentType = command.AgentType,
             Input = default,
-            TimeoutMs = order.TimeoutMs,
+            TimeoutMs = command.TimeoutMs,
         };
-        return order switch
+        return command switch
         {
-            CarryOutOrder step => stored with
+            ExecuteCommand step => stored with
             {
                 Contract = step.Contract,
                 Input = step.Input,
@@ -58,15 +58,15 @@ internal sealed record StoredOrder
                 Decision = step.Decision,
                 Retry = step.Retry,
             },
-            UndoOrder undo => stored with { Input = undo.Input, Output = undo.Output, Compensating = true },
-            VoteOrder vote => stored with { Input = vote.Asked, Round = vote.Round },
-            _ => throw new ArgumentOutOfRangeException(nameof(order)),
+            CompensateCommand undo => stored with { Input = undo.Input, Output = undo.Output, Compensating = true },
+            VoteCommand vote => stored with { Input = vote.Asked, Round = vote.Round },
+            _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
     }
 
-    private StepOrder Order =>
+    private StepCommand Command =>
         Round is { } round
-            ? new VoteOrder
+            ? new VoteCommand
             {
                 RunId = RunId,
                 StepId = StepId,
@@ -77,7 +77,7 @@ internal sealed record StoredOrder
                 Round = round,
             }
         : Compensating
-            ? new UndoOrder
+            ? new CompensateCommand
             {
                 RunId = RunId,
                 StepId = StepId,
@@ -87,7 +87,7 @@ internal sealed record StoredOrder
                 Input = Input,
                 Output = Output,
             }
-        : new CarryOutOrder
+        : new ExecuteCommand
         {
             RunId = RunId,
             StepId = StepId,
@@ -96,7 +96,7 @@ internal sealed record StoredOrder
             TimeoutMs = TimeoutMs,
             Contract = Contract,
             Input = Input,
-            Answers = Answers ?? CarryOutOrder.NoAnswers,
+            Answers = Answers ?? ExecuteCommand.NoAnswers,
             Decision = Decision,
             Retry = Retry,
         };
