@@ -1,5 +1,4 @@
 using Coordination.Persistence;
-using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>An open connection with its commands, each prepared once. For one thread at a time.</summary>
 internal sealed class PreparedCommands(SqliteConnection connection) : IDisposable

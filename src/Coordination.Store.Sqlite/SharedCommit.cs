@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>
 /// A SQLite transaction that several units of work write to in sequence (group commit). They share one disk flush and resume in write order, as

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>Turns statement parameters into what SQLite stores: times as microseconds, Guids as upper-case text, arrays as JSON.</summary>
 internal static class SqliteBinding

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>The application's transaction on the store's file. It holds the file's write lock, so nothing here may wait for the store's own writer.</summary>
 internal sealed class SqliteCallerTransaction(SqliteConnection connection) : ICallerTransaction

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>The function behind <see cref="SqlDialect.Chain"/>: SQLite has no hashes of its own.</summary>
 internal static class SqliteChain

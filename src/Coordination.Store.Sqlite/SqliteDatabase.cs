@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 internal sealed class SqliteDatabase(SqliteStoreOptions options, TimeProvider time) : StoreDatabase
 {

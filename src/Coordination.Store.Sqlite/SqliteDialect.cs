@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 internal sealed class SqliteDialect : SqlDialect
 {

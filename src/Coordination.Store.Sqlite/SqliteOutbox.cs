@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>The statements that store messages and timers.</summary>
 internal static class SqliteOutbox

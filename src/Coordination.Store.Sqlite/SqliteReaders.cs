@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>Reads committed data concurrently with the writer. It pools a few connections, because preparing a query costs more than running it.</summary>
 internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 internal static class SqliteRegistration
 {

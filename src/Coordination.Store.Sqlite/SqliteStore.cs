@@ -2,7 +2,7 @@ using System.Data;
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>Creates units of work on SQLite and runs single statements. Writes use the single writer, and reads run concurrently.</summary>
 internal sealed class SqliteStore(

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>
 /// A unit of work that holds the writer lock from its first query until everything is written. Never keep it open during slow work. Loading a

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store.Sqlite;
 
 /// <summary>
 /// The single writer of the process. SQLite has one write lock per file and makes waiters poll; here they queue in arrival order instead. The connection stays open and

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Contracts;
-using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Npgsql;

@@ -5,6 +5,7 @@ using Coordination.Host.CommandLine;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using ParkedMessage = Coordination.Persistence.ParkedMessage;
 
 namespace Coordination.Host.Tests;
 

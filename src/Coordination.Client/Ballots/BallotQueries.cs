@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Reads ballots and their records. The views <c>own_ballot</c> and <c>own_ballot_rejection</c> show a team only its own rows.</summary>
 internal sealed class BallotQueries(IUnitOfWorkFactory units)

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The contract under which a step is dispatched if its input contains body references. Workers of earlier releases would pass the references to their agents unresolved.

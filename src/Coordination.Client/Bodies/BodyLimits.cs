@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Size limits for values that are stored outside messages, in bytes of JSON.</summary>
 internal static class BodyLimits

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Coordination.Persistence;
-using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers;
 

@@ -1,9 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Coordination.Sagas.Runs;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Replaces a large JSON value of the same run in a message: <c>{"coordination:body":{"hash":"...","bytes":123}}</c>. With <c>at</c>, a JSON pointer, it refers to a part

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Writes a run's large values to the table <c>stored_body</c>, in pieces, keyed by hash. Separate statements store them before the message that references them, so

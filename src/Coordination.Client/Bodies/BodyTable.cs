@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The statements for the table <c>stored_body</c>. PostgreSQL uses functions: a team's role has no table privileges and reads only values whose key it knows.

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Replaces the large parts of a JSON value with references. Small parts stay inline for readers that need nothing else. The result is the same in every process, so a

@@ -2,7 +2,7 @@ using System.Data.Common;
 using Coordination.Contracts;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Finds the calls that workers had admitted before a stop came into force.</summary>
 internal sealed class AdmittedCalls(IUnitOfWorkFactory units, StopStore stops)

@@ -3,7 +3,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The dispatcher's side of the table <c>step_claim</c>. A worker inserts an attempt's row when it claims the command, so an ordinary step costs its run no write here.

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The claims of attempts that were cancelled after a worker had begun them, until their unfinished effects have been examined.</summary>
 internal sealed class CancelledClaims(IUnitOfWorkFactory units)

@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The process that takes claims, and how long each lease lasts.</summary>
 internal sealed record ClaimOwner(string Name, TimeSpan LeaseTtl);

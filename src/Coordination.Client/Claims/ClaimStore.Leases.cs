@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 // Finds claims that no worker is executing, takes them over, and renews the leases.
 internal sealed partial class ClaimStore

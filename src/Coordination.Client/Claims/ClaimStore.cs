@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// A worker's side of the table <c>step_claim</c>, which records which worker may execute which attempt. A row is:

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The table <c>effect_journal</c>. An append is one statement: it locks the claim against a takeover, numbers the record and chains it to the

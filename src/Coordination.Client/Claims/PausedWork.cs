@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Reads the scopes in which stops paused steps and votes, as recorded in their claims. A parent inherits the scopes of the child runs it awaits.</summary>
 internal sealed class PausedWork : IDisposable

@@ -1,6 +1,6 @@
 using Coordination.Contracts;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>This process's right to execute an attempt, until the lease expires or a later epoch begins.</summary>
 internal sealed record StepClaim

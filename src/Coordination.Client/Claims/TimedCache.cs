@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Caches a value for a few seconds. Concurrent callers share one read and one connection.</summary>
 internal sealed class TimedCache<T>(TimeProvider time, Func<CancellationToken, Task<T>> read) : IDisposable

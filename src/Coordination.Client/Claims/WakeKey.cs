@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Names the event that resumes a suspended step. A wake-up only makes the claim due: the step replays, checks its condition again, and is suspended again if it

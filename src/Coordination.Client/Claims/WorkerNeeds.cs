@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>What a step needs of its worker, where not every worker of its agent type is compatible.</summary>
 internal static class WorkerNeeds

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The command to compensate a step.</summary>
 internal sealed record CompensateCommand : StepCommand

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The command to execute a step.</summary>
 internal sealed record ExecuteCommand : StepCommand

@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The command of an attempt: execute a step (<see cref="ExecuteCommand"/>), compensate one (<see cref="CompensateCommand"/>) or vote (<see cref="VoteCommand"/>).

@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The command to vote in a round of a ballot. The ballot's id serves as the run id.</summary>
 internal sealed record VoteCommand : StepCommand

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Contracts;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>A manual resolution of an effect in doubt.</summary>
 internal sealed record EffectAnswer(EffectVerdict Verdict, JsonElement? Result, string? By, string? Note)

@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Handles the unfinished effects of cancelled steps. No worker executes those steps any more, so none will determine the outcome. The effects are marked as in doubt,

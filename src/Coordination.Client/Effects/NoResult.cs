@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The result type of an effect without a result.</summary>
 internal readonly record struct NoResult;

@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Converts enum members to their stored names.</summary>
 internal static class EnumNames

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Hashes a sequence of parts. Each part is prefixed with its length in bytes (4 bytes, big-endian), so different sequences never have the same encoding. A null part has

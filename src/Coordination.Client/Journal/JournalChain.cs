@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The hash chain of a run's journal: <c>hash = sha256(previous hash | seq as 8 bytes | digest)</c>. The digest covers every stored field, each with its length. The

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The statement that appends to a run's journal, specialized for one kind of writer. Its SQL is built once.</summary>
 internal sealed class JournalInsert

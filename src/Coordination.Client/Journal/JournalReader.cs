@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Reads the table <c>effect_journal</c>.</summary>
 internal sealed class JournalReader(IUnitOfWorkFactory units)

@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The kinds of journal records.</summary>
 internal static class JournalKind

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Deletes, in batches, the effects and journals of runs that are past their retention period, and expired business guards. The database itself refuses to delete records

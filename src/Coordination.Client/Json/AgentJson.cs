@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// The JSON rules of agents' inputs, outputs and answers: camelCase, exact names, enums as names; unknown members, missing required members, null

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 /// <summary>RFC 6901: names one value inside a JSON document.</summary>
 internal static class JsonPointer

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Checks a value against JSON Schema as .NET writes it for a type (<c>JsonSchemaExporter</c>), and makes an example of one. Unknown keywords allow everything,

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using static Coordination.Workers.JsonShape;
+using static Coordination.Client.JsonShape;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>One walk of <see cref="JsonShape.Problems"/> through a value. Where the agents' serializer accepts more than its schema says, so does this.</summary>
 internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Writes JSON in the format of messages: no white space and minimal escaping.</summary>
 internal static class PlainJson

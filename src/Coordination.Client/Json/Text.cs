@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Sanitizes text from agents for messages and display.</summary>
 internal static class Text

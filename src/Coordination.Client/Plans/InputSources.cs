@@ -1,6 +1,6 @@
 using Coordination.Contracts.V1;
 
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 /// <summary>Makes a step depend on every step that it takes input from, even if the plan does not list that dependency.</summary>
 internal static class InputSources

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Coordination.Contracts;
 
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 internal static class JsonSize
 {

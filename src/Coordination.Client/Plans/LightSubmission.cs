@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Coordination.Contracts.V1;
-using Coordination.Workers;
 
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 /// <summary>A submission whose oversized inputs are extracted for storage outside its message. A submission that fits is unchanged.</summary>
 internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<string, byte[]> Bodies)

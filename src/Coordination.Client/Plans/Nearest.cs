@@ -1,4 +1,4 @@
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 /// <summary>Guesses what was meant by a misspelt name.</summary>
 internal static class Nearest

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 

@@ -1,6 +1,6 @@
 using Coordination.Contracts.V1;
 
-namespace Coordination.Sagas.Runs;
+namespace Coordination.Client;
 
 /// <summary>The graph of a plan that may still be faulty: unknown and self dependencies are left out, of equal ids the first counts.</summary>
 internal sealed class PlanGraph

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Decides whether the client and the host refuse an answer to a question. Pure.</summary>
 internal static class AnswerCheck

@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The ambient step of the calling agent code. Runs that this code submits become children of the step's run.</summary>
 internal static class CurrentStep

@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Recognizes database errors that persist until an operator fixes them. One component reports them once; the others retry silently.</summary>
 internal static class DatabaseSetup

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Derives a run id from another run's id. The result is the same for every caller, every time.</summary>
 internal static class DerivedRun

@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>In-process notifications that the run service raises after a commit. Other processes do not receive them and poll instead.</summary>
 internal sealed class EndsHere

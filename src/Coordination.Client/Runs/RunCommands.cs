@@ -4,7 +4,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Adds commands for runs, from people and programs, to a unit of work.</summary>
 internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory envelopes)

@@ -1,6 +1,4 @@
-using Coordination.Persistence;
-
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Notifies waiting callers when a run has ended or can never start. One query, repeated many times a second, serves all waiters of this process; none runs without

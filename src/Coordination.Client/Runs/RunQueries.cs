@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Reads and awaits runs, and resolves their externally stored outputs.</summary>
 internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvider time, EndsHere here)

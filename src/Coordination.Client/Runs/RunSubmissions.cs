@@ -3,9 +3,8 @@ using System.Reflection;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Sagas.Runs;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Submits runs for programs, and child runs for steps.</summary>
 internal sealed class RunSubmissions(

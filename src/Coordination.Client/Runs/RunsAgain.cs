@@ -2,9 +2,8 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Sagas.Runs;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Resubmits a run's plan as a new run.</summary>
 internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelopes, BodyStore bodies)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Resolves a stop under the name that a model gives in its answers (<c>gpt-4.1-2025-04-14</c>) to the names that agents request (<c>gpt-4.1</c>, or a

@@ -2,9 +2,8 @@ using System.Data.Common;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
-using Coordination.Sagas.Runs;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>
 /// Warns an operator who stops an unknown name, which may be misspelt. Agent types are known permanently. For tools, models and tenants only recent rows are searched, so

@@ -1,6 +1,4 @@
-using Coordination.Persistence;
-
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>This process's cache of stops. It is refreshed on request when it is older than one second.</summary>
 internal sealed class KnownStops(StopStore store, TimeProvider time) : IMovedDeadlines, IDisposable

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Which model a call addresses. It stands at the front of the call's arguments in the journal, before the prompt.</summary>
 /// <param name="Model">The requested model.</param>

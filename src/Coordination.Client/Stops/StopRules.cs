@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Applies stops to a piece of work, which is identified by its <see cref="StopScopes"/>.</summary>
 internal static class StopRules

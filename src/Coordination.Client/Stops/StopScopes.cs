@@ -1,4 +1,4 @@
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>Builds the stop scopes ("places") of a piece of work. A stop on any of these scopes covers the work.</summary>
 internal static class StopScopes

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Workers;
+namespace Coordination.Client;
 
 /// <summary>The table <c>fleet_stop</c>.</summary>
 internal sealed class StopStore(IUnitOfWorkFactory units)

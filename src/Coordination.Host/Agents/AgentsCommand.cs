@@ -3,7 +3,6 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
-using Coordination.Monitor;
 using Npgsql;
 
 namespace Coordination.Host.Agents;

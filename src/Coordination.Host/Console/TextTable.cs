@@ -1,4 +1,5 @@
 using Spectre.Console;
+using Text = Spectre.Console.Text;
 
 namespace Coordination.Host.CommandLine;
 

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Monitor;
-using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
 

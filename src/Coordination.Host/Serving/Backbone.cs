@@ -2,10 +2,8 @@ using System.Reflection;
 using Coordination.Contracts;
 using Coordination.Host.Ballots;
 using Coordination.Host.Settings;
-using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
-using Coordination.Workers;
 
 namespace Coordination.Host.Serving;
 

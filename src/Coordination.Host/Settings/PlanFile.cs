@@ -5,7 +5,6 @@ using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
 using Coordination.Sagas.Runs;
-using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Sagas.Runs;
 
 namespace Coordination.Host.Ballots;
 

@@ -3,8 +3,6 @@ using System.Net;
 using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Startup;
-using Coordination.Monitor;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Teams;
 

@@ -1,6 +1,4 @@
 using System.Security.Cryptography;
-using Coordination.Monitor;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Teams;
 

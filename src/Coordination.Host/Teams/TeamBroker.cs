@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Coordination.Host.CommandLine;
-using Coordination.Monitor;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Teams;
 

@@ -1,7 +1,6 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Host.Settings;
-using Coordination.Monitor;
 using Coordination.Persistence;
 using Npgsql;
 

@@ -1,6 +1,4 @@
 using Coordination.Host.CommandLine;
-using Coordination.Monitor;
-using Coordination.Persistence;
 
 namespace Coordination.Host.Teams;
 

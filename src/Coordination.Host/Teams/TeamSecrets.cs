@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Coordination.Host.CommandLine;
-using Coordination.Monitor;
 using Npgsql;
 
 namespace Coordination.Host.Teams;

@@ -45,5 +45,8 @@ internal static class JsonBody
     private static string Words(JsonException broken) =>
         broken.Message.Contains("could not be mapped", StringComparison.Ordinal)
             ? $"There is no member {broken.Path?.Split('.')[^1]} here."
-            : broken.Message.Split(" Path:", 2)[0].Replace(typeof(JsonBody).Namespace + ".", "", StringComparison.Ordinal);
+            : broken
+                .Message.Split(" Path:", 2)[0]
+                .Replace(typeof(JsonBody).Namespace + ".", "", StringComparison.Ordinal)
+                .Replace(typeof(MonitorJson).Namespace + ".", "", StringComparison.Ordinal);
 }

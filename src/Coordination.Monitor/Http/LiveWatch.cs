@@ -1,5 +1,3 @@
-using Coordination.Persistence;
-
 namespace Coordination.Monitor;
 
 /// <summary>

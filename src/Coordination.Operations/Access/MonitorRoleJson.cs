@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 internal sealed class MonitorRoleJson : JsonConverter<MonitorRole>
 {

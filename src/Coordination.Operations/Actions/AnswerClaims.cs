@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Whoever answers first has answered: what is asked once is claimed with the commit that sends the answer, so that of two people who answer at the same time one is

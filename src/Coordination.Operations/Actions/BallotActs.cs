@@ -5,7 +5,7 @@ using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the acts on ballots have in common.</summary>
 internal abstract class BallotAct(BallotClient ballots, AnswerClaims claims) : OperationAct

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What to type to do the same.</summary>
 internal static class CommandLines

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Says what became of an effect in doubt.</summary>
 internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient effects, AnswerClaims claims) : OperationAct

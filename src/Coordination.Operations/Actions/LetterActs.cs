@@ -3,7 +3,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the acts on dead letters have in common.</summary>
 internal abstract class LetterAct(DeadLetters letters) : OperationAct

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How one kind of operation is carried out on one target: look, then do with the commit of a unit of work.</summary>
 internal abstract class OperationAct

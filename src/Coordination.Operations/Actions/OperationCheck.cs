@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What can be said of a request without looking at anything else.</summary>
 internal static class OperationCheck

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// The one way in which people change something, from the page, the API or the command line: checked, authorised, done once per id, with its reason in the audit.

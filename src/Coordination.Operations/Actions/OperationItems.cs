@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Does the targets of operations on many, each in a transaction of its own that says what became of it.</summary>
 internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore store, AuditTrail audit, IEnumerable<OperationAct> acts)

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Turns a filter into the targets it means, once, as of a time.</summary>
 internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupReads groups)

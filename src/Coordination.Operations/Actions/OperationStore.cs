@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The tables of operations: statements and reads, no decision.</summary>
 internal sealed class OperationStore(IUnitOfWorkFactory units, Reads reads)

@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 internal static class OperationsRegistration
 {

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>When the next target of an operation is due. What was slow is not caught up with, beyond a tenth of a second: a rate is a promise to whoever bears it.</summary>
 internal sealed class Pace

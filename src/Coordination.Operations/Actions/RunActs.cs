@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What an act has to know of a run.</summary>
 internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Status, Guid? Joined)

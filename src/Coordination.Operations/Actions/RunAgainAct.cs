@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Submits the plan of a run that ended early once more, as a new run. What the earlier one has done and nobody has undone would be done twice: then it is refused until

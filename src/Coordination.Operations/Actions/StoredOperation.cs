@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>An operation as it is stored.</summary>
 internal sealed record StoredOperation(

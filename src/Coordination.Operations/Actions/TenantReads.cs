@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Whose a run or a ballot is.</summary>
 internal sealed class TenantReads(Reads reads)

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A timer that is still pending.</summary>
 internal sealed record ActTimer(Guid Token, DateTimeOffset DueAt, string MessageType, Guid? RunId)

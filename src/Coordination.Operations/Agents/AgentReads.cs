@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads agent types: who announced them, and the work they have. One reading for all viewers of two seconds.</summary>
 internal sealed class AgentReads

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What agent types say of themselves.</summary>
 /// <param name="Owner">Who answers for it; null: nobody has said so.</param>

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Agent types from what announced itself, what is claimed, and what waits on the way to them. Pure.</summary>
 internal static class Agents

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>One line of the audit: who did, tried or read what, why, and what came of it.</summary>
 /// <param name="Viewer">Who.</param>

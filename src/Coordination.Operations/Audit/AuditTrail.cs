@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The audit in the database: lines are added, never changed.</summary>
 internal sealed class AuditTrail(IUnitOfWorkFactory units) : IAuditTrail

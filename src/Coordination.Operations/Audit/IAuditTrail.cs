@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Writes lines of the audit that belong to no operation.</summary>
 internal interface IAuditTrail

@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads ballots through their views.</summary>
 internal sealed class BallotReads(Reads reads)

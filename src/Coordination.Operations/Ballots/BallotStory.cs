@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a ballot's record tells: rounds, votes, answers, and what another vote would have changed. Pure: the same record tells the same.</summary>
 internal sealed class BallotStory

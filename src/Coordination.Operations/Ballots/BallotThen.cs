@@ -1,6 +1,6 @@
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A ballot as it stood when its record ended with a given line. Pure.</summary>
 internal static class BallotThen

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How a ballot was decided, in words. Pure.</summary>
 internal static class BallotWords

@@ -1,6 +1,6 @@
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// What would flip a ballot: the tally once more with each single vote another, and each missing vote cast. One sentence for each voter and each other ending, the

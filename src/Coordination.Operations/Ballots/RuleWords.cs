@@ -1,7 +1,7 @@
 using System.Globalization;
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A ballot's rule as a person would say it. Pure.</summary>
 internal static class RuleWords

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What letters that failed alike have in common.</summary>
 internal sealed record LetterKind(string Direction, string Endpoint, string Reason, string MessageType, string? Error)

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Counts open letters by what failed, from an index alone; one reading for all viewers of two seconds.</summary>
 internal sealed class GroupReads

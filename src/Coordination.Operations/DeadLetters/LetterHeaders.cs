@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Headers of a message as they may be shown: strangers put anything into them. Pure.</summary>
 internal static class LetterHeaders

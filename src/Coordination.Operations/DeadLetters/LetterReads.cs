@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Which letters; what is null does not matter.</summary>
 internal sealed record LetterQuery(string? Group, Guid? Run, string? Reason, string? Type, bool Settled, string? Words);

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Counts of the last 24 hours, the oldest first. Pure.</summary>
 internal static class Spark

@@ -2,7 +2,7 @@ using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads effects: those in doubt first, the longest in doubt before others; then the latest.</summary>
 internal sealed class EffectReads(Reads reads)

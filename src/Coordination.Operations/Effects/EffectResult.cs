@@ -1,7 +1,6 @@
 using System.Text.Json;
-using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a call returns that a person is asked about: the part of the answer's schema that tells it.</summary>
 internal static class EffectResult

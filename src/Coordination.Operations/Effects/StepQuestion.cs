@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
-using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a step asks now.</summary>
 /// <param name="Subject">Another text for each time that it asks.</param>

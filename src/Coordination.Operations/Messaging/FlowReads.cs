@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How messages move, from the outbox, the broker and this process.</summary>
 internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, IServiceProvider services, TimeProvider time)

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the outbox says, without counting a large table: the rows that are due first are looked at, the rest is the database's estimate.</summary>
 internal sealed class OutboxReads

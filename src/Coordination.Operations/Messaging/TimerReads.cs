@@ -2,7 +2,7 @@ using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Reads timers, the next first. They lie among messages in the outbox: those overdue among the first that are due, the others behind now, where there is hardly

@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a timer is for, in words. Pure.</summary>
 internal static class TimerWords

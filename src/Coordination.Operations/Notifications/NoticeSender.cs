@@ -4,7 +4,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Computes a Standard Webhooks signature: an HMAC-SHA256 over the id, the timestamp and the body. Pure.</summary>
 internal static class NoticeSignature

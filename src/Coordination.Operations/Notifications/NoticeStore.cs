@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads and writes the tables of alerts and notifications. It makes no decisions.</summary>
 internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)

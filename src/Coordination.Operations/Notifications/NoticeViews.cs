@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Who was told, the latest first. Line: the names of those in line; empty: nobody is told.</summary>
 internal sealed record NoticeList(IReadOnlyList<string> Line, IReadOnlyList<NoticeView> Rows);

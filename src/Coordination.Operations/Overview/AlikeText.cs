@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A text without what differs from case to case: words with digits in them, such as numbers, ids and amounts. Pure.</summary>
 internal static class AlikeText

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the overview was made from.</summary>
 internal sealed record Situation

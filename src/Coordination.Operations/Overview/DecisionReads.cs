@@ -1,7 +1,7 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads what waits for a person's word, of every kind, once for all viewers of a second.</summary>
 internal sealed class DecisionReads

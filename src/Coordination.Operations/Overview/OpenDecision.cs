@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What waits for a person's word, the most urgent first. Total: all of them; at most 200 are rows.</summary>
 internal sealed record OpenDecisions(IReadOnlyList<OpenDecision> Rows, int Total);

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads the situation, once for all viewers of two seconds.</summary>
 internal sealed class OverviewReads

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Contracts;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads why plans were refused. Pure.</summary>
 internal static partial class RefusedPlans

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the overview says of runs, from the projected list of runs (<c>monitor_run</c>, <c>monitor_count</c>).</summary>
 internal sealed class RunFigures(Reads reads)

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How long runs of a kind usually take, from those that ended last; read at most twice a minute for all viewers.</summary>
 internal sealed class TypicalReads

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Parameters of queries that are one of a few words.</summary>
 internal static class Choice

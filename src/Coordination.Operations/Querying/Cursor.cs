@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Where a page ended, as an opaque text: the values of the order's columns in the last row.</summary>
 internal static class Cursor

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// One page of a list that is read along an index and never further than <see cref="Window"/> rows: where a filter has no index, a page may have fewer rows than

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How the API writes and reads JSON, whatever the host it is mapped into does.</summary>
 internal static class MonitorJson

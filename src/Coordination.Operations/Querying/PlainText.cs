@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Text that a database can store.</summary>
 internal static class PlainText

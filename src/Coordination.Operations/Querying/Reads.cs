@@ -3,7 +3,7 @@ using Coordination.Persistence;
 using Microsoft.Extensions.Options;
 using Npgsql;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Reads of the monitor. On PostgreSQL they have connections of their own, few, read only and with a time limit, so that no page can take a connection or hold a lock

@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads columns that may be null.</summary>
 internal static class Rows

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Words in columns, looked for without their case.</summary>
 internal static class Search

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Something costly to read that all viewers of this process share: read once for whoever asks meanwhile, and again when it is older than allowed.</summary>
 internal sealed class Shared<T>(TimeProvider time, TimeSpan age, Func<CancellationToken, Task<T>> read)

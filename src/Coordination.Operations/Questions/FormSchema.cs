@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>JSON Schema that the page makes a form of. An agent's schema may be anything: what is no Unicode, very long or very deep is left out.</summary>
 internal static class FormSchema

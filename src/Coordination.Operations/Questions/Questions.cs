@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Open questions for people to read.</summary>
 internal static class Questions

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>An entry of a run's history that is counted.</summary>
 internal sealed record CountedEntry(

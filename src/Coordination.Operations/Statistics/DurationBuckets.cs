@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Durations counted in buckets that are the same for ever, four to each doubling: counts of any points in time can be added up, and a percentile of the sum is right to a

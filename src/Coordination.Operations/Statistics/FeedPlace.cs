@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// How far the history has been counted, as PostgreSQL writes a snapshot: everything before <paramref name="Settled"/>, and up to <paramref name="End"/> all but what was

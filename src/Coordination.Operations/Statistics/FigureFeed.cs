@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Counts what happens, as long as its link holds. 1. Entries of the history that were committed since the last look are read, whatever order they were committed in.

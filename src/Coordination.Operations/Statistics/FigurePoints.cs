@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A point in time of a span, for an agent type or all runs.</summary>
 internal readonly record struct FigureKey(string Span, DateTimeOffset At, string AgentType);

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads figures over time. A span has at most a hundred points for each agent type, however many runs there were.</summary>
 internal sealed class FigureReads

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A time that figures are shown over, and how long each of its points is. Each span has points of its own, so that nothing is added up to show one.</summary>
 internal sealed record FigureSpan(string Name, TimeSpan Point, int Points)

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>When figures are counted, in the rests of whoever keeps the list of runs. What goes wrong here is tried again later: the list does not suffer from it.</summary>
 internal sealed partial class FigureTurns(IProjectionLink link, AgentReads agents, BrokerQueues broker, TimeProvider time, ILogger logger)

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What happened to all runs, or to the steps of an agent type, over a span of time.</summary>
 /// <param name="PointMs">How long each point is.</param>

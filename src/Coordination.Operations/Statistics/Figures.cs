@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What happened to runs, or to the steps of an agent type, in some time. Figures of two times add up to those of both.</summary>
 internal sealed class Figures

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A user as the broker stores it. A user belongs to the whole broker; only its permissions are per virtual host.</summary>
 internal sealed record BrokerUser(

@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// A team's broker permissions: one entry for each queue that it may use, covering the exchange of the same name. It may use no others. It can write to no topic

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A role's password as an SQL literal.</summary>
 /// <param name="password">The password.</param>

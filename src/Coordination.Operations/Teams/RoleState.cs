@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the PostgreSQL server knows about a team's role, and what the current user may do to it.</summary>
 internal sealed record RoleState

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A binding as the management API lists it.</summary>
 internal sealed record BrokerBinding(string Source, string Destination, bool ToQueue, JsonElement RoutingKey, JsonElement Arguments);

@@ -2,7 +2,7 @@ using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// What a team's role may do in the database; a relation that is not listed is closed to it. Decision 26 says what trusts each row that a team can write.

@@ -1,6 +1,4 @@
-using Coordination.Persistence;
-
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A team before and after a command.</summary>
 /// <param name="Before">Null for a new team.</param>

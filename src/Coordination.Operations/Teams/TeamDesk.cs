@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Coordination.Persistence;
 using Npgsql;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads and changes teams in the database.</summary>
 internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore store)

@@ -1,6 +1,4 @@
-using Coordination.Persistence;
-
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The statements that grant a team's role its table privileges and row policies, as <see cref="TableRights"/> lists them.</summary>
 internal static class TeamGrants

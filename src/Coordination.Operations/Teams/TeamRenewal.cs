@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The part of <c>migrate</c> that gives existing teams the grants and policies of this release. Passwords and connections stay as they are.</summary>
 internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory units, TeamStore teams) : ISchemaFollowUp

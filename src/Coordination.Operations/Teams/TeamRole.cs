@@ -1,6 +1,4 @@
-using Coordination.Persistence;
-
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The statements that create, change and remove a team's database role. The owner of the tables runs them, with CREATEROLE.</summary>
 internal static class TeamRole

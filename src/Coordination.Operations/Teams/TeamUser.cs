@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A team's broker user, with its permissions in one virtual host as RabbitMQ stores them: regular expressions for names.</summary>
 internal sealed record TeamUser(string Login, string Configure, string Write, string Read)

@@ -41,7 +41,7 @@ internal sealed class UnitOfWorkObserver(IReceiveEndpointConfigurator endpoint, 
 
         all.Add(options);
         var name = Wire.EndpointOf(endpoint.InputAddress.ToString());
-        options.ConsumerId = Persistence.ConsumerId.Of(name, typeof(T).FullName, typeof(TMessage).FullName);
+        options.ConsumerId = Coordination.Store.ConsumerId.Of(name, typeof(T).FullName, typeof(TMessage).FullName);
         options.ConsumerType = typeof(T).Name;
         pipe.AddPipeSpecification(
             new FilterPipeSpecification<ConsumeContext<TMessage>>(

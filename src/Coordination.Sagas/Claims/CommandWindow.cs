@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Coordination.Persistence;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Claims;
 

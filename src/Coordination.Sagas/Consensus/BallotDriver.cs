@@ -4,7 +4,6 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
-using Coordination.Workers;
 using MassTransit;
 using Microsoft.Extensions.Logging;
 

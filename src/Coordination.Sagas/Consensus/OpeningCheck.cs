@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 
 namespace Coordination.Sagas.Consensus;
 

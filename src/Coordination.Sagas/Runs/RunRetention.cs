@@ -1,5 +1,4 @@
 using Coordination.Persistence;
-using Coordination.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 

@@ -1,6 +1,5 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 
 namespace Coordination.Sagas.Runs;
 

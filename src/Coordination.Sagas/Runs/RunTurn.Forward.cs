@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 

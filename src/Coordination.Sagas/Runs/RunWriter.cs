@@ -1,6 +1,5 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;

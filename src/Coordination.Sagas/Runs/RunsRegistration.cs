@@ -1,7 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
 using Coordination.Sagas.Runs;
-using Coordination.Workers;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;

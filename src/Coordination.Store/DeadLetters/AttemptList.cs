@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// The failed attempts of a message at one endpoint, in order. Beyond <see cref="Most"/> attempts, only the first and the last ones are

@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// The operator's actions: retry, edit and discard. Each settles an open dead letter and records the operator and the time. The update is

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Contracts;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLetters
 {

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Sanitizes untrusted text for a terminal or browser: one line of bounded length.</summary>
 internal static class FailureText

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The key under which the redeliveries of a message to an endpoint are counted.</summary>
 internal static class RedeliveryKey

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// The faults configured in the environment: <c>COORD_FAILPOINT=W7:17:kill;D2:3:pause10s</c> acts on the 17th hit of W7 and the third hit of D2.

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Accounts for pauses: a message keeps the deadline it was sent with, although a pause may since have extended the deadline of its work.</summary>
 internal interface IMovedDeadlines

@@ -1,7 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Validates a message without any lookup: size, contract, version, JSON and body rules, then the envelope, then that both name the same run and

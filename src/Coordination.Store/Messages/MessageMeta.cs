@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The parts of a message that no query filters on, stored as JSON in one column.</summary>
 internal sealed record MessageMeta

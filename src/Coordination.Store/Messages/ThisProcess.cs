@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using Coordination.Contracts;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>This process as a sender of messages.</summary>
 internal static class ThisProcess

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Builds the step id under which a vote is claimed, of at most 64 characters. It includes the voter's name, because all voters share
 /// the ballot's id. No step of a plan can contain the <c>~</c>.</summary>

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Creates duration histograms whose buckets give useful percentiles from a millisecond to a week.</summary>
 internal static class Durations

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// The statement that claims due rows, at a cost that does not depend on the size of the table:

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Reads the outbox statistics without counting a large table. It scans up to <see cref="Exact"/> rows in due order, and is exact if those are

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Implements the outbox in SQL that both databases support. A row is pending until it is deleted or, in embedded mode, handed over. Its due

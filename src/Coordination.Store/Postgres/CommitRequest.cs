@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A unit of work's request to commit. A unit that builds on its predecessor's uncommitted row is chained after it in the same transaction

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <inheritdoc/>
 internal sealed class CommitReservation(CommitRequest sender, Guid messageId) : EarlyReservation

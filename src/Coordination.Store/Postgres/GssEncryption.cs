@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Npgsql prefers GSS encryption by default, and prints a loader error wherever Kerberos is not installed, as in the .NET container images.</summary>
 internal static class GssEncryption

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A row to which one unit of work has exclusive access within this process. It tracks the state that the unit received, the state that
 /// it writes, and the state that the next waiter receives.</summary>

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Computes a message's inbox partition from its id alone, so that every redelivery, at any time and in any process, finds the same row.

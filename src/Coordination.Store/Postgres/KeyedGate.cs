@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A per-row FIFO lock for the units of work of this process; the row's version check excludes other processes. The owner may pass the row's new

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A statement's form for many rows at once: a column per parameter comes from <c>unnest($1, $2, ...) AS r</c>. Derived once per text: from

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A statement text with <c>$1</c> in place of <c>@name</c>. Npgsql would parse named parameters at every execution; here each text is parsed once.

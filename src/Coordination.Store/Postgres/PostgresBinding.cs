@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Turns statements into Npgsql commands with typed, positional parameters.</summary>
 internal static class PostgresBinding

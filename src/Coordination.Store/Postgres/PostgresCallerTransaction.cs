@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// The application's transaction on PostgreSQL, begun on the connection or by a transaction scope. The server itself tells whether there is one: it refuses savepoints

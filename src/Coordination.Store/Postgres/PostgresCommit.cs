@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>One unit of work's part of a commit, and its results.</summary>
 internal sealed class CommitMember(InboxKey? inbox, PendingChanges changes)

@@ -1,7 +1,7 @@
 using System.Transactions;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Takes connections from the pool a few at a time, because each new connection costs the server a process. Other callers wait for their turn or for a returned

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider clock) : StoreDatabase
 {

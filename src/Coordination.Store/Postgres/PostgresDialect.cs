@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 internal sealed class PostgresDialect(bool isEmbedded, string? role = null) : SqlDialect
 {

@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Group commit and batched reads. Units of work proceed immediately if a lane is free; those that wait for a lane share a round trip and a transaction.

@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The commands that put messages into the inbox, one or many at once.</summary>
 internal static class PostgresInbox

@@ -1,7 +1,7 @@
 using Npgsql;
 using NpgsqlTypes;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Stores any number of messages with one prepared statement: a column is an array.</summary>
 internal static class PostgresOutboxInsert

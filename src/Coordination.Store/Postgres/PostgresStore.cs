@@ -2,7 +2,7 @@ using System.Data;
 using System.Data.Common;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Makes units of work on PostgreSQL and runs single statements.</summary>
 internal sealed class PostgresStore(

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A unit of work that minimizes round trips. BEGIN is buffered until the first command, the inbox insert shares a round trip with the first

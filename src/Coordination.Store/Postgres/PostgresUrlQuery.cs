@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Translates the query of a connection URL from libpq's parameters to Npgsql's keywords. Any other name is passed to Npgsql unchanged.</summary>
 internal static class PostgresUrlQuery

@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A request to read one row by key.</summary>
 internal abstract class RowRequest(object table, string many, Guid id)

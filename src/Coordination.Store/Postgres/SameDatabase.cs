@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Checks that a connection of the application leads to the store's database. Their addresses may differ: one may go through a pooler.</summary>
 internal sealed class SameDatabase(IUnitOfWorkFactory store, string connectionString)

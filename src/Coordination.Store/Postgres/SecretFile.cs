@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A password that a file holds. It is read for each new connection, so that a changed one needs no restart.</summary>
 internal static class SecretFile

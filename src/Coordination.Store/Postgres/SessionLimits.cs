@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Sets session timeouts, so that a process that disappears (a lost machine or network) does not keep its rows locked for hours. TCP keepalives

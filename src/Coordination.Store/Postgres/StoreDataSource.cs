@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The data source that the store works with: its own, or one that the application has registered in its place.</summary>
 internal sealed class StoreDataSource(NpgsqlDataSource pool, bool isOwn) : IDisposable, IAsyncDisposable

@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Handles statements that fail on the client before they are sent: a value of the wrong kind, invalid Unicode or a missing parameter. Npgsql

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 internal static class PostgresRegistration
 {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>What the stores of both databases have in common.</summary>
 internal static class StoreServices

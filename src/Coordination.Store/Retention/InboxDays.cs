@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Decides when a daily inbox partition can be emptied. The buckets form a ring (<see cref="InboxBucket"/>), so each must be empty before it is reused.

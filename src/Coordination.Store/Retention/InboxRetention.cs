@@ -1,6 +1,6 @@
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Applies inbox retention on PostgreSQL. An expired daily partition is emptied as a whole, which takes constant time and blocks only messages

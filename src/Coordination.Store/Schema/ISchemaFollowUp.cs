@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Work that <see cref="SchemaMigrator"/> does after the migrations, because it depends on what the database holds.</summary>
 internal interface ISchemaFollowUp

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Migrates the database at startup in embedded mode, where no operator can do it. A shared PostgreSQL database is migrated by <c>coordination

@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Gives tables, columns, keys and indexes snake_case names, so that SQL written by hand needs no quotes.</summary>
 internal static class SnakeCaseNames

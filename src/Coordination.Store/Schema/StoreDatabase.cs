@@ -1,6 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The configured database as EF Core contexts and migrations need it.</summary>
 internal abstract class StoreDatabase

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Caches the teams in this process. A lookup never uses data that is older than one second.</summary>
 internal sealed class KnownTeams(TeamStore store, TimeProvider time) : IDisposable

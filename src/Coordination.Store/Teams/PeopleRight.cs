@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Lets a client fail at once, where the host would only turn the message into a dead letter.</summary>
 internal static class PeopleRight

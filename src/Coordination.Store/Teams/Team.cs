@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A team: a broker user and a database role of the same name, and their rights.</summary>
 internal sealed record Team

@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Reads the <c>team</c> table, the single source of truth for teams.</summary>
 internal sealed class TeamStore(IUnitOfWorkFactory units)

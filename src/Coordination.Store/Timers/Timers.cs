@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 internal sealed class Timers(IUnitOfWorkFactory units, IOutboxRelay relay) : ITimers
 {

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Exponential backoff without jitter, which each caller adds from its own source of randomness.</summary>
 internal static class Backoff

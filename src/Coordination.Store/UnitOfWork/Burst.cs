@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Starts many short tasks in sequence on one thread while the gatherers are on hold, so that their database requests are batched. If a task

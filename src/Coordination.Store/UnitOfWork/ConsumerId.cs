@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Derives a consumer's inbox key from the names of its endpoint, consumer and message. Renaming any of them resets deduplication, so the names

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Starts work that serves other callers, or outlives the call, without the caller's ambient state: its execution context (async locals, and with them a flowing

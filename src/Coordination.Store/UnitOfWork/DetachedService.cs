@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A background loop that inherits no ambient state from the code that starts the host.</summary>
 internal abstract class DetachedService : BackgroundService

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A reservation in the sender's pending transaction for the writes of a local handler. The handler either joins in time or releases the

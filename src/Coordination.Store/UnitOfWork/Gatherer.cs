@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// Batches items without delaying them: a lane that becomes free takes the waiting items as one batch. Under light load each item is processed

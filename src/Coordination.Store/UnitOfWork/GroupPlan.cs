@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Merges the statements of several units of work into batches of identical text, preserving the order within each unit.</summary>
 internal static class GroupPlan

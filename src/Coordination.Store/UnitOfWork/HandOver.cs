@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Deletes the outbox row of a message that was delivered in process.</summary>
 internal static class HandOver

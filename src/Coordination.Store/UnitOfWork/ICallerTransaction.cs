@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A store that can write in a transaction of the application.</summary>
 internal interface IJoinsTransactions

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Lets local endpoints start handling a message before the sender commits. The handler's writes then join the sender's transaction,
 /// and the message itself is never stored.</summary>

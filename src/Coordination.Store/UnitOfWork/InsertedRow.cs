@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>
 /// A row that another transaction may have inserted first, in a table whose key column is <c>id</c>. The commit reports whether it inserted the

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>A relay that leaves every message to the sweep, for programs that only store messages.</summary>
 internal sealed class NullRelay : IOutboxRelay

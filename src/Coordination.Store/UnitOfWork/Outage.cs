@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Net.Sockets;
 using Npgsql;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Recognizes failures that mean the database is unavailable or overloaded, so that a later retry can succeed.</summary>
 internal static class Outage

@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The changes that a unit of work has buffered for its commit. For each timer, the last call wins.</summary>
 internal sealed class PendingChanges

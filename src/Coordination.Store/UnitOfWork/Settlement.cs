@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>In embedded mode, the receiver's commit deletes the outbox row of the message that it handled.</summary>
 internal static class Settlement

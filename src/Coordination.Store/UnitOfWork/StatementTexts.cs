@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Compares statement texts, hashing only the length and a few characters. The texts are long constants that rarely have the same
 /// length, so a full hash would cost more than the comparison.</summary>

@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>Reads a message back from the columns that outbox and dead letters share.</summary>
 internal static class StoredMessage

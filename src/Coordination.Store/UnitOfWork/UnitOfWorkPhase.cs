@@ -1,4 +1,4 @@
-namespace Coordination.Persistence;
+namespace Coordination.Store;
 
 /// <summary>The lifecycle states of a unit of work.</summary>
 internal enum UnitOfWorkPhase

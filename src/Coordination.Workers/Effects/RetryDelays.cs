@@ -1,5 +1,4 @@
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 
 namespace Coordination.Workers;
 

@@ -1,4 +1,3 @@
-using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Testing;
-using Coordination.Workers;
 
 namespace Coordination.EndToEnd.Tests.CommonDay;
 

@@ -6,6 +6,7 @@ using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
+using ParkedMessage = Coordination.Persistence.ParkedMessage;
 
 namespace Coordination.Host.Tests.Isolation;
 

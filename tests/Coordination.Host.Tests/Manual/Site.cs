@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using Generic = Microsoft.Extensions.Hosting.Host;
+using ParkedMessage = Coordination.Persistence.ParkedMessage;
 
 namespace Coordination.Host.Tests.Manual;
 

@@ -77,7 +77,7 @@ public sealed class When_a_query_is_read
                 var query = QueryText.Parse(text);
                 foreach (var condition in RunFilter.Of(query.Clauses, Now))
                 {
-                    var sql = new RunFilterSql(new Coordination.Persistence.PostgresDialect(false), true, Now).Where([condition]);
+                    var sql = new RunFilterSql(new Coordination.Store.PostgresDialect(false), true, Now).Where([condition]);
                     // Nothing of the text is in the SQL, but for the words of a search's own quotation.
                     sql.ShouldNotContain("'a");
                 }

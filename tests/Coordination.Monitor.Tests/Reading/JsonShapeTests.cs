@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization;
-using Coordination.Workers;
 
 namespace Coordination.Monitor.Tests.Reading;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
-using Coordination.Workers;
 
 namespace Coordination.Monitor.Tests.Reading;
 

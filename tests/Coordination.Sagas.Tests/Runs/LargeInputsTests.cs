@@ -1,7 +1,6 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
-using Coordination.Workers;
 using static Coordination.Sagas.Tests.Runs.Plans;
 
 namespace Coordination.Sagas.Tests.Runs;

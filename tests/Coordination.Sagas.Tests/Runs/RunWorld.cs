@@ -2,7 +2,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
-using Coordination.Workers;
 
 namespace Coordination.Sagas.Tests.Runs;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using CsCheck;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Makes everything that may be shown of one ballot.</summary>
 internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditTrail audit)

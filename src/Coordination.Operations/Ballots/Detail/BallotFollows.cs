@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What becomes of the run that asked, for each answer a person can give. Pure.</summary>
 internal static class BallotFollows

@@ -5,7 +5,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Makes everything that may be shown of one parked message. Who sees what it says is written down first.</summary>
 internal sealed class LetterDesk(LetterReads letters, BallotReads ballots, IAuditTrail audit)

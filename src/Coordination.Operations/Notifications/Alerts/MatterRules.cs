@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What has changed about what needs a person, and who is to hear of it now.</summary>
 /// <param name="New">Has come up.</param>

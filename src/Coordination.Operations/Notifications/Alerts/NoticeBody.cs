@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The body of a webhook: a Standard Webhooks payload that is also a valid message for Slack's incoming webhooks.</summary>
 internal sealed record NoticeBody(string Type, DateTimeOffset Timestamp, NoticeData Data, string Text)

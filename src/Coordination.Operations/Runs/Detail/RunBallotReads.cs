@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads the ballots of a run, as they are or were.</summary>
 internal sealed class RunBallotReads(Reads reads, BallotReads ballots)

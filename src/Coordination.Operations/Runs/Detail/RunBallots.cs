@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The ballots of a run.</summary>
 internal static class RunBallots

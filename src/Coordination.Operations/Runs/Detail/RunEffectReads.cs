@@ -1,6 +1,6 @@
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The effects of a run at an earlier moment, made from the journal's lines of before.</summary>
 internal sealed class RunEffectReads(EffectReads effects, RunPageReads page)

@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A step as its plan has it.</summary>
 internal sealed record PlanStepRow(

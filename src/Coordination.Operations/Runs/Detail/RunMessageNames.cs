@@ -3,7 +3,7 @@ using System.Text;
 using Coordination.Contracts;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Which message made entries of a history happen, from what the first of them says. Pure.</summary>
 internal static class RunMessageNames

@@ -2,7 +2,7 @@ using Coordination.Contracts;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// A run as it was after one entry of its history. Everything shown of that moment is made from the file that comes out here, by the same code that shows now. Pure.

@@ -4,7 +4,7 @@ using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads what a run's page shows, by the run's key through the stable views.</summary>
 internal sealed class RunPageReads(Reads reads, RunListReads list)

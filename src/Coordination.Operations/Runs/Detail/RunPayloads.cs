@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A body as the views have it. Name: of an answer, the question's id.</summary>
 internal sealed record BodyRow(string StepId, string Kind, string? Name, string? Body)

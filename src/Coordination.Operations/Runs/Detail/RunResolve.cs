@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Finds where something from a log or a trace is shown.</summary>
 internal sealed class RunResolve(Reads reads)

@@ -1,7 +1,7 @@
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What became of a run, or what it waits for, in one sentence made by rule.</summary>
 internal static class RunStory

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Reads where a run stands in its tree: the step that asked for it, and the runs that its own steps have asked for.</summary>
 internal sealed class RunTreeReads(Reads reads)

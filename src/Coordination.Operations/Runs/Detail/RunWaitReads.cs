@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a run waits for, and what is in its way.</summary>
 internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads timers, LetterReads letters)

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a step has done: the lines of its journal, the first 200, and who worked on it. More: there are other lines.</summary>
 internal sealed record StepCalls(IReadOnlyList<StepWorker> Workers, IReadOnlyList<JournalRow> Rows, bool More);

@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a step that stands aside needs of its worker, as SQL over claims named <c>c</c>.</summary>
 internal static class StepNeeds

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>SQLite: there is one process, so nobody else could keep the list.</summary>
 internal sealed class EmbeddedLink(IUnitOfWorkFactory units) : IProjectionLink

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The right to keep the list, and the connection it is kept with: whoever loses the one has lost the other.</summary>
 internal interface IProjectionLink : IQueries, IAsyncDisposable

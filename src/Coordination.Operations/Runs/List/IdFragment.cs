@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// A piece of an id as lists show it: its beginning, its end (<c>…9a43de</c>), both (<c>0199e9eb…9a43</c>), or one of the two, when nothing says which.

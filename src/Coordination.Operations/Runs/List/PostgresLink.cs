@@ -2,7 +2,7 @@ using System.Data.Common;
 using Coordination.Persistence;
 using Npgsql;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>PostgreSQL: of many processes the one whose session holds the advisory lock keeps the list, with that very session.</summary>
 internal sealed class PostgresLink : IProjectionLink

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Where the projection stands.</summary>
 /// <remarks>Position: Everything that was committed before it has been projected: a transaction id on PostgreSQL, a row's number on SQLite.</remarks>

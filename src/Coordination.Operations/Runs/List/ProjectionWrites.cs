@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The statements that keep the list.</summary>
 internal sealed class ProjectionWrites

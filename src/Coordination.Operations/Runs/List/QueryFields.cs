@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>How the values of a field are read.</summary>
 internal enum FieldKind

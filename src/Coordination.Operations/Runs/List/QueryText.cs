@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Reads the text of a query: <c>field:value</c>, <c>field:a,b</c> (or), <c>field>3</c>, <c>-field:value</c> (not), <c>"a phrase"</c>, words. Clauses stand side by side

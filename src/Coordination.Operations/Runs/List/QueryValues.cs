@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>From and to, either of which may be open; the upper end is left out where it says so.</summary>
 internal sealed record Interval<T>(T? From, T? To, bool FromIncluded = true, bool ToIncluded = true)

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The columns of the list's table a <see cref="RunSummary"/> is read from.</summary>
 internal static class RunColumns

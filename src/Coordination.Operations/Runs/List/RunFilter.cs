@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What a run has to be for a query, in the terms of the list's table.</summary>
 internal abstract record RunCondition(bool Negated)

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Conditions as SQL over the list's table. Every value is a parameter.</summary>
 internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset now)

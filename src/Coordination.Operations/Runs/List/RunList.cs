@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Keeps the list of runs, as long as its link holds. 1. What has changed since the position is looked up in the order of commits. 2. Each of those runs is projected

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// The list's queries. On PostgreSQL a page of any filter is had in one of three ways, none of which leaves the choice to estimates: filters an index has in order are read

@@ -1,6 +1,6 @@
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>A run's row in the list, from what is true of the run now. The same input gives the same row: to project twice does no harm.</summary>
 internal static class RunProjection

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>An order of the list: a column, and the id where it is the same.</summary>
 /// <remarks>Column: an index leads through it in either direction, so that a page is read from where the last one ended.</remarks>

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the list's row is made from: the run's own row, the state of its steps, sums over history and journal.</summary>
 internal sealed record RunSource

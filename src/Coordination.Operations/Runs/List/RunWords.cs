@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What the list's search finds a run by: terms of the form <c>field=value</c>, and words.</summary>
 internal static class RunWords

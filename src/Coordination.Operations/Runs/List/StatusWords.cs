@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>The words a run's badge may show, as values of <c>status</c>: statuses as they are stored, and why a run stands still.</summary>
 internal static class StatusWords

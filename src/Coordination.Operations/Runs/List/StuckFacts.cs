@@ -1,4 +1,4 @@
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>What speaks for or against a run's being stuck, as the database knows it at a moment.</summary>
 internal sealed record StuckFacts

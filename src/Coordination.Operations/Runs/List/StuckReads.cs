@@ -1,7 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Gathers <see cref="StuckFacts"/>: seven small queries for many runs at once, all by keys.</summary>
 internal sealed class StuckReads(IQueries queries)

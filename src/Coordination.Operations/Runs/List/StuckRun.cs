@@ -1,7 +1,7 @@
 using System.Globalization;
 using Coordination.Sagas.Runs;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>
 /// Decides whether a run is stuck: nothing was heard of it, none of its steps is with a living worker, a person or an open ballot, and no timer will wake it before

@@ -1,6 +1,6 @@
 using Coordination.Persistence;
 
-namespace Coordination.Monitor;
+namespace Coordination.Operations;
 
 /// <summary>Looks for runs that have become stuck, or are not any more, and has the list say so. Each look is bounded; those that have just gone quiet come first.</summary>
 internal sealed class StuckWatch(IProjectionLink link, RunList list)
