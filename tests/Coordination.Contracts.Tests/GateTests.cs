@@ -117,10 +117,10 @@ public sealed class GateTests
         body.Remove("stepId");
 
         SampleCheck
-            .Check([contract], [new PublishedSample(contract.Id, 1, "full", body)])
+            .Check([contract], [new PublishedSample(contract.Id, 2, "full", body)])
             .ShouldBe([
-                "step.progress.v1: there is no minimal sample of minor version 1 in Samples.",
-                "step.progress.v1: the full sample of minor version 1 is refused: stepId is missing: a required member is never defaulted.",
+                "step.progress.v1: there is no minimal sample of minor version 2 in Samples.",
+                "step.progress.v1: the full sample of minor version 2 is refused: stepId is missing: a required member is never defaulted.",
             ]);
     }
 

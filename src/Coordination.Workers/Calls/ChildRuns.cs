@@ -34,7 +34,7 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
                 await suspension.Activity.TrackAsync(
                     $"{id}",
                     () => runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken)
-                ) ?? await EndBeforeIdleAsync(id, cancellationToken);
+                ) ?? await EndBeforeIdleAsync(id, name, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)
         {
@@ -48,11 +48,11 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
     }
 
     /// <summary>The child run if it ends while the attempt keeps its slot; otherwise null.</summary>
-    private async Task<RunInfo?> EndBeforeIdleAsync(Guid id, CancellationToken cancellationToken)
+    private async Task<RunInfo?> EndBeforeIdleAsync(Guid id, string name, CancellationToken cancellationToken)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var inPlace = settings.InPlace();
-        var idle = suspension.IdleAsync(inPlace, decided.Token);
+        var idle = suspension.IdleAsync(new Wait.ChildRuns([name]), inPlace, decided.Token);
         var ended = runs.EndAsync(id, inPlace + Wait.MaxUnwoken, decided.Token);
         try
         {

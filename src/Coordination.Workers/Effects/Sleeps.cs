@@ -15,7 +15,10 @@ internal sealed class Sleeps(StepJournal journal, Suspension suspension, TimePro
             using var decided = CancellationTokenSource.CreateLinkedTokenSource(stop, cancellationToken);
             // Calls in parallel branches keep the attempt running, and the sleep may end meanwhile.
             var over = Task.Delay(left < Wait.MaxUnwoken ? left : Timeout.InfiniteTimeSpan, time, decided.Token);
-            var first = left <= InSlot ? over : await Task.WhenAny(over, suspension.IdleAsync(TimeSpan.Zero, decided.Token));
+            var first = await Task.WhenAny(
+                over,
+                suspension.IdleAsync(new Sleep(end), left <= InSlot ? InSlot * 2 : TimeSpan.Zero, decided.Token)
+            );
             await first;
             await decided.CancelAsync();
             if (first != over && journal.Now < end)

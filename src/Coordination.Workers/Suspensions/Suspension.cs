@@ -18,6 +18,10 @@ internal sealed class Suspension(TimeProvider time)
 
     private readonly Lock gate = new();
     private readonly List<Exception> signals = [];
+
+    /// <summary>The waits that the agent awaits now, and those that it awaited when a signal was raised. It may return before these raise their own.</summary>
+    private readonly List<Wait> pending = [];
+    private readonly HashSet<Wait> beside = [];
     private readonly TaskCompletionSource ignored = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long? raisedAt;
     private int lateThrows;
@@ -52,7 +56,7 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Parallel branches may wait for different things. The step resumes when the first of them can go on.</summary>
     private Wait WithOthers(Wait first)
     {
-        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).ToList();
+        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).Concat(beside).ToList();
         if (first.IsAwaited && all.OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names).ToList() is [_, ..] names)
         {
             first = new Wait.ChildRuns([.. names.Distinct().Order(StringComparer.Ordinal)]);
@@ -86,6 +90,7 @@ internal sealed class Suspension(TimeProvider time)
             if (signals.Count < MaxSignals)
             {
                 signals.Add(signal);
+                beside.UnionWith(pending);
             }
         }
 
@@ -123,9 +128,30 @@ internal sealed class Suspension(TimeProvider time)
     }
 
     /// <summary>Completes when a wait that the agent awaits should suspend it: the attempt is idle, suspended for another reason, or over.</summary>
-    /// <inheritdoc cref="AttemptActivity.IdleAsync" path="/param"/>
-    public Task IdleAsync(TimeSpan atLeast, CancellationToken cancellationToken) =>
-        Activity.IdleAsync(atLeast, () => Volatile.Read(ref agentReturned) || BlocksCaller, cancellationToken);
+    /// <param name="wait">What the agent awaits.</param>
+    /// <param name="atLeast">How long it keeps its slot even if the attempt is idle.</param>
+    /// <param name="cancellationToken">Fires when the wait has ended.</param>
+    public async Task IdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken)
+    {
+        lock (gate)
+        {
+            pending.Add(wait);
+        }
+
+        try
+        {
+            await Activity.IdleAsync(atLeast, () => Volatile.Read(ref agentReturned) || BlocksCaller, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            lock (gate)
+            {
+                pending.Remove(wait);
+            }
+
+            throw;
+        }
+    }
 
     public static bool IsDoubt(Exception signal) =>
         signal is InputRequiredException question && question.QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal);

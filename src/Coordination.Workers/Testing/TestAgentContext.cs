@@ -144,7 +144,7 @@ public sealed class TestAgentContext : AgentContext
     {
         if (!Runs.TryGetValue(name, out var end))
         {
-            await Suspension.IdleAsync(WaitInPlace, cancellationToken);
+            await Suspension.IdleAsync(new Wait.ChildRuns([name]), WaitInPlace, cancellationToken);
             throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 

@@ -125,8 +125,8 @@ public sealed class Steps_that_sleep : IDisposable
             choose(backbone);
             backbone.AddRuns().AddConsensus();
         });
-        builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         builder.Services.AddSingleton(effects).AddAgent<Sleeper>("sleeper", agent => agent.Concurrency = 1);
+        builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         var host = builder.Build();
         await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
         await host.StartAsync(Token);
