@@ -14,7 +14,11 @@ internal static class Source
         var assembly = project == "Coordination.Host" ? "coordination.dll" : $"{project}.dll";
         return
         [
-            .. new CompiledProject(Path.Combine(Folder(), project), Path.Combine(AppContext.BaseDirectory, assembly), The_map_of_the_code.Rooms(project))
+            .. new CompiledProject(
+                Path.Combine(Folder(), project),
+                Path.Combine(AppContext.BaseDirectory, assembly),
+                The_map_of_the_code.Rooms(project)
+            )
                 .References()
                 // The versions of the contracts and what they have in common are one room.
                 .Select(one => project == "Coordination.Contracts" ? one with { Room = "V1", ToRoom = "V1" } : one),

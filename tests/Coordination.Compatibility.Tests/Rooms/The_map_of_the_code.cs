@@ -19,8 +19,13 @@ public sealed class The_map_of_the_code
             new DirectoryInfo(Path.Combine(Source.Folder(), project))
                 .GetDirectories()
                 .Where(folder => !NoRooms.Contains(folder.Name))
-                .SelectMany(folder => folder.GetDirectories().Select(sub => (Name: $"{folder.Name}/{sub.Name}", Folder: sub))
-                    .Where(sub => rooms.Contains(sub.Name) || !folder.EnumerateFiles("*.cs").Any()).Prepend((folder.Name, Folder: folder)))
+                .SelectMany(folder =>
+                    folder
+                        .GetDirectories()
+                        .Select(sub => (Name: $"{folder.Name}/{sub.Name}", Folder: sub))
+                        .Where(sub => rooms.Contains(sub.Name) || !folder.EnumerateFiles("*.cs").Any())
+                        .Prepend((folder.Name, Folder: folder))
+                )
                 .Where(one => one.Folder.EnumerateFiles("*.cs").Any())
                 .Select(one => one.Name),
             ignoreOrder: true
