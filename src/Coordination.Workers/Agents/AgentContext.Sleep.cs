@@ -18,7 +18,6 @@ public abstract partial class AgentContext
             throw new ArgumentOutOfRangeException(nameof(duration), duration, "A sleep must be finite and at most 366 days long.");
         }
 
-        Session.Suspension.ThrowIfRaised();
         return SleepUntilAsync(Session.Values.EndOfSleep(duration > TimeSpan.Zero ? duration : TimeSpan.Zero), cancellationToken);
     }
 

@@ -91,7 +91,7 @@ internal sealed class EffectSession
     public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
         SuspendableAsync(async () =>
         {
-            await new Sleeps(journal, Suspension, settings.Time).UntilAsync(end, settings.Stop, cancellationToken);
+            await new Sleeps(journal, Suspension, settings.Epoch, settings.Time).UntilAsync(end, settings.Stop, cancellationToken);
             return end;
         });
 

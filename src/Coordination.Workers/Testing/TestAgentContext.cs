@@ -157,6 +157,7 @@ public sealed class TestAgentContext : AgentContext
 
     private protected override async Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken)
     {
+        Suspension.ThrowIfRaised();
         lock (sleeping)
         {
             sleeping.Add(end);

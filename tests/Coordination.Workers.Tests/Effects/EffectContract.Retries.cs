@@ -114,7 +114,10 @@ public abstract partial class EffectContract
         var calls = sink.Calls.ToList();
         (calls[1].At - calls[0].At).ShouldBeGreaterThanOrEqualTo(wish - TimeSpan.FromMilliseconds(20));
         (await node.AnswersAsync(waits.RunId)).OfType<StepFailed>().ShouldBeEmpty();
-        (await node.AnswersAsync(waits.RunId)).OfType<StepProgress>().Single().Note!.ShouldContain("slow down");
+        (await node.AnswersAsync(waits.RunId))
+            .OfType<StepProgress>()
+            .Single(report => report.Wait is not null)
+            .Note!.ShouldContain("slow down");
     }
 
     [Fact, Trait("req", "RTY-04")]

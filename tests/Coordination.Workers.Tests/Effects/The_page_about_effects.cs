@@ -214,7 +214,10 @@ public sealed partial class The_page_about_effects
     {
         string[] pages = ["effects", "retries", "models", "journal", "suspensions"];
         static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
-        var code = Lines(File.ReadAllText(Repository.Path("tests/Coordination.Workers.Tests/Effects/The_page_about_effects.cs")));
+        string[] tests = [nameof(The_page_about_effects), nameof(A_sleep_in_a_test)];
+        var code = Lines(
+            string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.Workers.Tests/Effects/{test}.cs"))))
+        );
         var blocks = pages
             .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/concepts/{page}.md"))))
             .Select(match => match.Groups["code"].Value)
