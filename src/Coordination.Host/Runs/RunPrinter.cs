@@ -145,7 +145,11 @@ internal static class RunPrinter
                 step is { Percent: not null, EndedAt: null }
                     ? $"{step.Percent} %"
                     : null,
-                step.EndedAt is null && step.Note != $"waits for {step.WaitingOn}" ? step.Note : null,
+                // A suspended step's note repeats its wait, and is out of date once the step is queued again.
+                step is { EndedAt: null, WaitReason: null }
+                && step.Note != $"waits for {step.WaitingOn}"
+                    ? step.Note
+                    : null,
             }.OfType<string>()
         );
 

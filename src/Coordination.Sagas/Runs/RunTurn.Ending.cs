@@ -29,6 +29,9 @@ internal sealed partial class RunTurn
             WaitForAnother(id, StepStatus.CompensationWait, reason, detail, incidentId);
             return;
         }
+        // The command's deadline dates from before the run's end, which gave compensation more time.
+        if (reason == ReasonCode.Expired)
+            failureClass = FailureClass.Transient;
         var (policy, failures) = (CompensationPolicyOf(id), At(id).Failures + 1);
         if (IsRetryable(failureClass) && failures < policy.MaxAttempts)
         {

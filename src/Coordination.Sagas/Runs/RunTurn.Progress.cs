@@ -86,7 +86,14 @@ internal sealed partial class RunTurn
         var lasted = Math.Max(0, Math.Min(planned, elapsed - Math.Max(0, agoMs)));
         var step = Update(
             stepId,
-            s => s with { Wait = null, SuspendedMs = (s.SuspendedMs ?? 0) + lasted, AccountedUntil = wait.Since.AddMilliseconds(lasted) }
+            s =>
+                s with
+                {
+                    Wait = null,
+                    Note = null,
+                    SuspendedMs = (s.SuspendedMs ?? 0) + lasted,
+                    AccountedUntil = wait.Since.AddMilliseconds(lasted),
+                }
         );
         if (step.Suspensions <= MaxRecordedSuspensions)
             Record(HistoryEvents.StepResumed, stepId, step.Attempt, [("reason", wait.Reason), ("suspendedMs", $"{lasted}")]);

@@ -21,6 +21,44 @@ public abstract partial class AgentContext
         return SleepUntilAsync(Session.Values.EndOfSleep(duration > TimeSpan.Zero ? duration : TimeSpan.Zero), cancellationToken);
     }
 
+    /// <summary>
+    /// Waits for child runs, but no longer than a durable sleep. Unlike <see cref="Task.WhenAny(Task, Task)"/>, it stops waiting for the loser and
+    /// records the winner, so a replay takes the same branch. A child run that loses is not cancelled.
+    /// </summary>
+    /// <param name="name">Identifies this timeout within the step; 1 to 90 characters.</param>
+    /// <param name="limit">As for <see cref="SleepAsync"/>.</param>
+    /// <param name="wait">Starts the wait, and passes the token on.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <exception cref="TimeoutException">The limit passed first.</exception>
+    public async Task<T> WithTimeoutAsync<T>(
+        string name,
+        TimeSpan limit,
+        Func<CancellationToken, Task<T>> wait,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentNullException.ThrowIfNull(wait);
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            var (sleep, result) = (SleepAsync(limit, race.Token), wait(race.Token));
+            if (Kept<bool?>($"in time:{name}", null) is not { } inTime)
+            {
+                inTime = await Task.WhenAny(result, sleep) == result;
+                cancellationToken.ThrowIfCancellationRequested();
+                // Throws if a suspension has ended the race.
+                await KeepAsync($"in time:{name}", inTime);
+            }
+
+            return inTime ? await result : throw new TimeoutException($"'{name}' did not end within {limit}.");
+        }
+        finally
+        {
+            await race.CancelAsync();
+        }
+    }
+
     private protected virtual Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
         Session.SleepUntilAsync(end, cancellationToken);
 }

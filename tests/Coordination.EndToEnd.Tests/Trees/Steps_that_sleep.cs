@@ -41,6 +41,27 @@ public sealed class Steps_that_sleep : IDisposable
                         await Task.WhenAny(child);
                     }
                     return new Job(await Task.WhenAny(child, context.SleepAsync(time, cancellationToken)) == child ? "child" : "timeout");
+                case "limit" or "beat":
+                    var winner = "child";
+                    try
+                    {
+                        var work = job.Does == "limit" ? new Job("ask") : new Job("child's work");
+                        await context.WithTimeoutAsync(
+                            "child",
+                            time,
+                            token => context.CallAsync<Job>("child", "sleeper", work, token),
+                            cancellationToken
+                        );
+                    }
+                    catch (TimeoutException)
+                    {
+                        winner = "timeout";
+                    }
+                    // The loser must not suspend the step during this work, and the replay after the next sleep must agree.
+                    await Task.Delay(400, cancellationToken);
+                    await NoteAsync(winner);
+                    await context.SleepAsync(TimeSpan.FromSeconds(1.5), cancellationToken);
+                    return new Job(winner);
                 case "ask":
                     return new Job(context.AskPerson<string>("what", "What now?"));
                 default:
@@ -100,9 +121,13 @@ public sealed class Steps_that_sleep : IDisposable
         (await client.WaitAsync(race, Soon, Token)).Outputs["one"].GetProperty("does").GetString().ShouldBe("timeout");
         (await CountAsync(host, "coord_v1_steps", brief, "attempt = 1 AND ended_at > started_at")).ShouldBe(1);
         (await CountAsync(host, "coord_v1_history", brief, "event = 'step-resumed'")).ShouldBeGreaterThan(0);
+        var (limited, beaten) = (await SubmitAsync(client, new Job("limit", 2)), await SubmitAsync(client, new Job("beat", 3_600)));
+        (await client.WaitAsync(limited, Soon, Token)).Outputs["one"].GetProperty("does").GetString().ShouldBe("timeout");
+        (await client.WaitAsync(beaten, Soon, Token)).Outputs["one"].GetProperty("does").GetString().ShouldBe("child");
         await client.CancelAsync(asleep, "ana", cancellationToken: Token);
         (await client.WaitAsync(asleep, Soon, Token)).Status.ShouldBe("cancelled");
-        effects.ShouldBe(["before 5", "before 3600", "after 5", "late"], ignoreOrder: true);
+        (await CountAsync(host, "coord_v1_steps", asleep, "note IS NULL")).ShouldBe(1);
+        effects.ShouldBe(["before 5", "before 3600", "after 5", "late", "timeout 2", "child's work 0", "child 3600"], ignoreOrder: true);
         await host.StopAsync(Token);
     }
 

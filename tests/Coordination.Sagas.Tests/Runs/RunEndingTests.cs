@@ -204,6 +204,17 @@ public sealed class RunEndingTests
     }
 
     [Fact]
+    [Trait("req", "CTR-09")]
+    public void A_compensation_whose_command_expired_with_the_run_is_sent_again()
+    {
+        var run = new RunScript(Of(Undoable("a"), Step("b", "a")) with { DeadlineMs = 60_000 }).Complete("a").FailStep("b");
+        run.Fire(RunTimerKind.Deadline).Fire(RunTimerKind.Window);
+
+        run.FailStep("a", FailureClass.Permanent, reason: ReasonCode.Expired).Fire(RunTimerKind.Retry, "a").Undoing.ShouldBe(["a/3"]);
+        run.Compensated("a").State["a"].Status.ShouldBe(StepStatus.Compensated);
+    }
+
+    [Fact]
     [Trait("req", "RTY-06")]
     public void Nothing_starts_after_the_deadline()
     {

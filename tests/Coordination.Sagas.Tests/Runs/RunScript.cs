@@ -88,7 +88,12 @@ internal sealed class RunScript
             }
         );
 
-    public RunScript FailStep(string step, string failureClass = FailureClass.Permanent, int? attempt = null) =>
+    public RunScript FailStep(
+        string step,
+        string failureClass = FailureClass.Permanent,
+        int? attempt = null,
+        string reason = ReasonCode.NonRetryable
+    ) =>
         Receive(
             new StepFailed
             {
@@ -96,7 +101,7 @@ internal sealed class RunScript
                 StepId = step,
                 Attempt = attempt ?? State[step].Attempt,
                 Class = failureClass,
-                Reason = ReasonCode.NonRetryable,
+                Reason = reason,
                 IncidentId = "i1",
                 Compensating = State[step].Status == StepStatus.Compensating ? true : null,
             }

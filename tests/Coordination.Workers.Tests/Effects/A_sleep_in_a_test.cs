@@ -49,6 +49,23 @@ public sealed class A_sleep_in_a_test
         (await Task.WhenAny(context.CallAsync<int>("slow", "a", new { }, Token), limit)).ShouldBe(limit);
     }
 
+    [Fact]
+    public async Task Limits_a_child_run_with_the_same_winner_in_every_replay()
+    {
+        var context = new TestAgentContext { Runs = { ["fast"] = TestAgentContext.Completed("a", 1) } };
+        static Task<int> CallAsync(AgentContext context, string name) =>
+            context.WithTimeoutAsync(name, TimeSpan.FromHours(1), token => context.CallAsync<int>(name, "a", new { }, token), Token);
+
+        (await CallAsync(context, "fast")).ShouldBe(1);
+        await Should.ThrowAsync<TimeoutException>(CallAsync(context, "slow"));
+
+        // By now both sleeps are over and both child runs have ended.
+        var next = await context.NextAttemptAsync();
+        (next.Runs["fast"], next.Runs["slow"]) = (TestAgentContext.Completed("a", 1), TestAgentContext.Completed("a", 2));
+        (await CallAsync(next, "fast")).ShouldBe(1);
+        await Should.ThrowAsync<TimeoutException>(CallAsync(next, "slow"));
+    }
+
     [Theory]
     [InlineData(-1)]
     [InlineData(367 * 86_400_000L)]
