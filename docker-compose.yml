@@ -1,4 +1,5 @@
 # RabbitMQ, PostgreSQL, the host and the sample's agents on one machine:  docker compose up -d --build --wait
+# Before the first start of a new installation:  printf 'COORDINATION_RABBITMQ=4.4\nCOORDINATION_LOOPS=Hold\n' >> .env
 # Passwords are made on the first start and kept in volumes; see docs/operating/compose.md, also for production.
 name: coordination
 
@@ -162,6 +163,8 @@ services:
       Coordination__Monitor__AllowAnonymous: ${COORDINATION_MONITOR_ROLES-viewer}
       # True rejects messages from agents that use the shared user coordination-agent.
       Coordination__Guard__OnlyTeams: ${COORDINATION_ONLY_TEAMS:-false}
+      # The default leaves existing installations unchanged. New ones set Hold in .env: see docs/operating/compose.md.
+      Coordination__Runs__Loops: ${COORDINATION_LOOPS:-Warn}
     volumes:
       - host-secrets:/run/coordination:ro
     depends_on:

@@ -29,6 +29,7 @@ Broker and database tests run on real servers:
                     faults      100,000 messages and 200 random faults
                     matrix      1,000 processes killed around effects
                     ballots     1,000 hosts of ballots killed
+                    budgets     100 spenders, 5,000 model calls and killed workers under shared budgets
                     broker      a broker that is away for ten minutes
                     step        a step of five minutes
                     properties  30,000 random courses of runs and ballots, 3,000 replays of records

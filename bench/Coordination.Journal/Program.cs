@@ -18,10 +18,17 @@ if (args.Contains("--help"))
         Measures what the journal adds to an effect: round trips, fsyncs, bytes of write-ahead log, time. Starts its own RabbitMQ and PostgreSQL.
 
           bench/journal.sh [--rounds N]     interleaved rounds, 1 to 20; 5 where nothing is said
+          bench/journal.sh --budgets        only what a budget adds to a model call; under a minute
 
         The call itself takes a millisecond. "raw" is a row written by hand before and after it, each in a commit of its own.
         """
     );
+    return 0;
+}
+
+if (args is ["--budgets"])
+{
+    await BudgetLatency.RunAsync();
     return 0;
 }
 
@@ -32,7 +39,7 @@ var rounds =
     : 0;
 if (rounds == 0)
 {
-    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20]");
+    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets]");
     return 2;
 }
 

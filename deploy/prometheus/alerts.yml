@@ -58,6 +58,22 @@ groups:
         annotations:
           summary: 'Calls ended without saying whether the effect happened.'
           description: '`coordination effects list --status indoubt` names those that a person has to decide.'
+      - alert: CoordinationBudgetsHoldWork
+        expr: max(coordination_budgets_held) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A budget or a detected loop holds steps, whose deadlines keep running.'
+          description: 'Run `coordination budgets list`, then `coordination budgets raise` or `coordination budgets cancel`.'
+      - alert: CoordinationSpendNeedsAttention
+        expr: sum by (kind) (increase(coordination_spend_alerts_total[15m])) > 0 or sum by (kind) (coordination_spend_alerts_total unless coordination_spend_alerts_total offset 15m) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A budget is nearly or fully used, agents are in a loop, or a chain is expensive.'
+          description: 'The monitor''s inbox and the view `coord_v1_spend_alerts` name the budget or the run.'
       - alert: CoordinationLeasesAreNotRenewed
         expr: sum(rate(coordination_worker_renew_failures_total[5m])) > 0
         for: 2m

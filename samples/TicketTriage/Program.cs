@@ -8,6 +8,7 @@ using TicketTriage;
 using TicketTriage.Ballots;
 using TicketTriage.Models;
 using TicketTriage.People;
+using TicketTriage.Runaway;
 using TicketTriage.Running;
 using TicketTriage.Tickets;
 
@@ -20,12 +21,14 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
     try
     {
         // Beside the start, which keeps only one processor busy.
-        var reading = options.Submits ? Task.Run(() => ReadAsync(options, stop), stop) : null;
+        var reading = options is { Submits: true, Runaway: false } ? Task.Run(() => ReadAsync(options, stop), stop) : null;
         await Servers.WaitAsync(options, stop);
         using var host = Composition.Build(options);
         await PrepareTablesAsync(host.Services.GetRequiredService<SchemaMigrator>(), options, stop);
         await StartAsync(host, options, stop);
-        return reading is not null ? await SubmitAsync(host, options, await reading, stop) : await ServeAsync(host, options, stop);
+        return options.Runaway ? await RunawayDemo.RunAsync(host, stop)
+            : reading is not null ? await SubmitAsync(host, options, await reading, stop)
+            : await ServeAsync(host, options, stop);
     }
     catch (ServerRefusedException refused)
     {
@@ -55,7 +58,8 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
     if (options is { HostsAgents: true, RefundBallot: false, Chat: null } && options.Agents.Intersect(Fleet.ModelAgentTypes).Any())
     {
         Console.WriteLine(
-            $"The agents ask {ScriptedModel.Name}: a built-in script, not an LLM, with illustrative prices. For a real model use --chat-endpoint."
+            $"The agents ask {ScriptedModel.Name}: a built-in script, not an LLM, with illustrative prices."
+                + (options.Runaway ? "" : " For a real model use --chat-endpoint.")
         );
     }
 

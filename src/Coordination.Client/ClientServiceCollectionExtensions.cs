@@ -50,6 +50,8 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<KnownStops>();
         services.TryAddSingleton<IMovedDeadlines>(all => all.GetRequiredService<KnownStops>());
         services.TryAddSingleton<BallotClient>();
+        services.TryAddSingleton<BudgetClient>();
+        services.TryAddSingleton<PriceClient>();
         return services;
     }
 }

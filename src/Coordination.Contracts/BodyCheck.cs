@@ -64,6 +64,13 @@ internal sealed class BodyCheck
             case ShapeKind.Int64 when Is(value, JsonValueKind.Number, "a whole number") && !WholeNumbers.TryRead(value, out _):
                 Fault("must be a whole number of 64 bits");
                 break;
+            case ShapeKind.Decimal when Is(value, JsonValueKind.Number, "a number"):
+                if (JsonMarshal.GetRawUtf8Value(value).Length > MaxNumberLength || !value.TryGetDecimal(out _))
+                {
+                    Fault($"must be a number below 1e28, written in at most {MaxNumberLength} characters");
+                }
+
+                break;
             case ShapeKind.Number when Is(value, JsonValueKind.Number, "a number"):
                 VisitNumber(value);
                 break;

@@ -55,6 +55,7 @@ internal sealed class BodyShape
         : type == typeof(int) ? ShapeKind.Int32
         : type == typeof(long) ? ShapeKind.Int64
         : type == typeof(double) ? ShapeKind.Number
+        : type == typeof(decimal) ? ShapeKind.Decimal
         : type == typeof(bool) ? ShapeKind.Flag
         : type == typeof(JsonElement) ? ShapeKind.Free
         : null;
@@ -71,6 +72,7 @@ internal enum ShapeKind
     Id,
     Int32,
     Int64,
+    Decimal,
     Flag,
 
     /// <summary>A number within the range of a double.</summary>

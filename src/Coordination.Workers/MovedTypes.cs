@@ -12,6 +12,7 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.EffectInfo))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.EffectStatus))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.JournalLine))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.ModelPrice))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.Plan))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.PlanBuilder))]
 #pragma warning disable RS0026 // As at RunClient.SubmitInTransactionAsync: no call is ambiguous.

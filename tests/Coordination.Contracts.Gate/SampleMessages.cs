@@ -188,12 +188,25 @@ public static class SampleMessages
                 StepId = "triage",
                 Call = "refund",
             },
+            Origin = new RunOrigin
+            {
+                RunId = OtherRun,
+                StepId = "triage",
+                EffectKey = "JBSWY3DPEHPK3PXP",
+            },
             Plan = new RunPlan
             {
                 Name = "ticket-triage",
                 Steps = [classify, refund],
                 DeadlineMs = 3_600_000,
                 Calls = new CallLimits { Depth = 5, Runs = 200 },
+                Budget = new RunBudget
+                {
+                    Usd = 2.5m,
+                    Tokens = 2_000_000,
+                    WhenUsedUp = "hold",
+                    Strict = true,
+                },
             },
         };
     }
@@ -219,6 +232,7 @@ public static class SampleMessages
                 Input = Json("""{"amountCents":1250}"""),
                 Answers = new Dictionary<string, JsonElement> { ["approve"] = Json("true") },
                 Decision = new StepDecision { BallotId = OtherRun, Option = "refund" },
+                Budgeted = true,
                 Retry = new RetryPolicy
                 {
                     MaxAttempts = 10,

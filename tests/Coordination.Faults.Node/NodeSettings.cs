@@ -55,6 +55,9 @@ internal sealed record NodeSettings
     /// <summary>How many attempts of a type they carry out at a time.</summary>
     public int DayPlaces { get; init; }
 
+    /// <summary>The address of the scripted model provider; null outside the budget suite.</summary>
+    public string? Provider { get; init; }
+
     public static NodeSettings Read(string roles) =>
         new()
         {
@@ -75,6 +78,7 @@ internal sealed record NodeSettings
             TreeCalls = Environment.GetEnvironmentVariable("FAULTS_TREES") is null ? 0 : Number("FAULTS_TREE_CALLS"),
             TreeTime = TimeSpan.FromSeconds(Environment.GetEnvironmentVariable("FAULTS_TREES") is null ? 0 : Number("FAULTS_TREE_S")),
             Lease = TimeSpan.FromSeconds(Number("FAULTS_LEASE_S")),
+            Provider = Environment.GetEnvironmentVariable("FAULTS_PROVIDER"),
             DayContract = Environment.GetEnvironmentVariable("FAULTS_DAY"),
             DayPlaces = Environment.GetEnvironmentVariable("FAULTS_DAY") is null ? 0 : Number("FAULTS_DAY_PLACES"),
         };

@@ -1,6 +1,7 @@
 using Coordination.Faults.Node;
 using Coordination.Faults.Node.Agents;
 using Coordination.Faults.Node.Ballots;
+using Coordination.Faults.Node.Budgets;
 using Coordination.Faults.Node.Day;
 using Coordination.Faults.Node.Errands;
 using Coordination.Faults.Node.Feeding;
@@ -38,7 +39,7 @@ builder.Services.AddCoordination(backbone =>
     backbone
         .UseRabbitMq(lines.Broker, rabbit => rabbit.Heartbeat = TimeSpan.FromSeconds(5))
         .UsePostgres(lines.Database, postgres => postgres.Grace = TimeSpan.FromSeconds(8));
-    if (settings.Sink is not null || settings.Roles.Contains("ballots"))
+    if (settings.Sink is not null || settings.Provider is not null || settings.Roles.Contains("ballots"))
     {
         // Every message is innocent, and meets more kills than any in the world outside.
         backbone.Guard(guard => guard.MaxRedeliveries = 1_000);
@@ -51,7 +52,8 @@ builder.Services.AddCoordination(backbone =>
             runs.QueueAllowance = TimeSpan.FromSeconds(settings.DayContract is null ? 8 : 1);
             runs.LookAfter = TimeSpan.FromSeconds(10);
             foreach (
-                var type in settings.DayContract is not null ? DayWork.AgentTypes
+                var type in settings.Provider is not null ? BudgetWork.AgentTypes
+                : settings.DayContract is not null ? DayWork.AgentTypes
                 : settings.Sink is null ? Work.AgentTypes
                 : settings.Trees.Count > 0 ? TreeWork.AgentTypes
                 : [MatrixWork.AgentType, .. settings.Errands]
@@ -74,7 +76,11 @@ builder.Services.AddCoordination(backbone =>
 });
 if (settings.Roles.Contains("worker"))
 {
-    if (settings.DayContract is { } contract)
+    if (settings.Provider is { } provider)
+    {
+        BudgetWork.AddAgents(builder.Services, new Uri(provider));
+    }
+    else if (settings.DayContract is { } contract)
     {
         foreach (var type in DayWork.AgentTypes)
         {
@@ -127,13 +133,14 @@ if (settings.Roles.Contains("worker"))
         workers.ShutdownGrace = TimeSpan.FromSeconds(3);
         workers.CancelGrace = TimeSpan.FromSeconds(1);
         // A lease that a cut line let run out counts as a crash: an innocent attempt meets a few. In the matrix every attempt is innocent, and meets many.
-        workers.MaxCrashes = settings.Sink is null ? 6 : 1_000;
+        workers.MaxCrashes = settings.Sink is null && settings.Provider is null ? 6 : 1_000;
     });
 }
 
 builder.Services.AddWorkersSchema();
 builder.Services.AddRunClient();
 builder.Services.AddSingleton<Person>();
+builder.Services.AddSingleton<Treasurer>();
 if (settings.Roles.Contains("feeder"))
 {
     builder.Services.AddSingleton<SubmissionLog>();
@@ -154,7 +161,10 @@ using var host = builder.Build();
 if (settings.Roles.Contains("migrate"))
 {
     await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
-    return;
+    if (!settings.Roles.Contains("host"))
+    {
+        return;
+    }
 }
 
 if (settings.Roles.Contains("audit"))
@@ -164,7 +174,12 @@ if (settings.Roles.Contains("audit"))
 }
 
 var commands = Task.Run(() =>
-    Commands.ListenAsync(lines, host.Services.GetRequiredService<RunClient>(), host.Services.GetRequiredService<Person>())
+    Commands.ListenAsync(
+        lines,
+        host.Services.GetRequiredService<RunClient>(),
+        host.Services.GetRequiredService<Person>(),
+        host.Services.GetRequiredService<Treasurer>()
+    )
 );
 await host.StartAsync();
 var sender = host.Services.GetRequiredService<IOutboxSender>();

@@ -50,6 +50,16 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         report.Void.ShouldBeEmpty(report.Summary());
     }
 
+    [Theory]
+    [MemberData(nameof(EachRelease))]
+    [Trait("req", "REG-08")]
+    public async Task Counts_the_model_calls_of_a_released_worker(string release)
+    {
+        var spend = await EarlierSpender.RunAsync(await released.ProgramAsync(release), calls: 4, TestContext.Current.CancellationToken);
+
+        spend.ShouldBe([("errands", 4L, 44L, 4L)]);
+    }
+
     /// <summary>The node program of each release, built when a test first needs it.</summary>
     public sealed class Released : IAsyncDisposable
     {

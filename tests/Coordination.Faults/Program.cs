@@ -1,6 +1,7 @@
 using System.Globalization;
 using Coordination.Faults;
 using Coordination.Faults.Ballots;
+using Coordination.Faults.Budgets;
 using Coordination.Faults.Day;
 using Coordination.Faults.Matrix;
 using Coordination.Faults.Trees;
@@ -33,6 +34,11 @@ const string Usage = """
       Coordination.Faults --stops [--short | --full] [--seed N]
         --short   one stop, half a minute
         --full    ten stops, some minutes
+    Spenders under shared budgets, killed after the charge, the intent and the call (BKP-03):
+      Coordination.Faults --budgets [--short | --full] [--seed N] [--not-strict]
+        --short       12 spenders, 120 calls, one kill at each point
+        --full        100 spenders, 5,000 calls, six kills at each point, some minutes
+        --not-strict  a control: the plan's budget underestimates its calls, and the suite must fail
     The matrix or the ballots with an earlier version of the product, which today's replaces in the middle:
         --earlier PROGRAM   Coordination.Faults.Node as that version builds it
     Exit code: 0 no violation, 1 violations or a run that proves nothing, 2 unknown argument.
@@ -52,6 +58,19 @@ if (args is ["--day", .. var rest])
     var found = await new DaySuite(day, Tell).RunAsync(CancellationToken.None);
     Console.WriteLine(found.Summary());
     return found.Violations.Count == 0 && !found.IsVoid ? 0 : 1;
+}
+
+if (args is ["--budgets", .. var options])
+{
+    var settings = (options.Contains("--full") ? BudgetSettings.Full : BudgetSettings.Short) with
+    {
+        IsStrict = !options.Contains("--not-strict"),
+    };
+    if (Array.IndexOf(options, "--seed") is >= 0 and var at)
+        settings = settings with { Seed = Number(options[at + 1]) };
+    var found = await new BudgetSuite(settings, Tell).RunAsync(CancellationToken.None);
+    Console.WriteLine(found.Summary());
+    return found.Violations.Count == 0 ? 0 : 1;
 }
 
 if (args is ["--trees" or "--stops", .. var more])

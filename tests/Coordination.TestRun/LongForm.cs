@@ -41,6 +41,15 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_FAULTS", "long"),
         },
+        new(
+            "budgets",
+            "100 spenders, 5,000 model calls and killed workers under shared budgets",
+            Faults,
+            ["-class", "*.Budgets_of_killed_workers"]
+        )
+        {
+            Environment = With("COORDINATION_FAULTS", "long"),
+        },
         new("broker", "a broker that is away for ten minutes", EndToEnd, ["-class", "*.A_broker_that_is_away"])
         {
             Environment = With("COORDINATION_FAULTS_BROKER_DOWN_SECONDS", "600"),

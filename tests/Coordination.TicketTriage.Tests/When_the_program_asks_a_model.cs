@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Testing.Providers;
-using Microsoft.Data.Sqlite;
 using TicketTriage.Agents;
 
 namespace Coordination.TicketTriage.Tests;
@@ -110,35 +108,7 @@ public sealed class When_the_program_asks_a_model : IDisposable
         return ["--tickets", file];
     }
 
-    private long Count(string rows)
-    {
-        using var database = new SqliteConnection($"Data Source={Path.Combine(folder, "coordination.db")};Pooling=false");
-        database.Open();
-        using var query = database.CreateCommand();
-        query.CommandText = $"SELECT COUNT(*) FROM {rows}";
-        return (long)query.ExecuteScalar()!;
-    }
+    private long Count(string rows) => SampleProgram.Query(folder, $"SELECT COUNT(*) FROM {rows}");
 
-    private async Task<string[]> RunAsync(string[] arguments)
-    {
-        var program = Path.Combine(AppContext.BaseDirectory, "TicketTriage.dll");
-        var start = new ProcessStartInfo("dotnet", [program, "--data", folder, .. arguments])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var name in new[] { "COORDINATION_BROKER", "COORDINATION_DATABASE", "Chat__Endpoint", "Chat__Model", "Chat__ApiKey" })
-        {
-            start.Environment.Remove(name);
-        }
-
-        using var process = Process.Start(start)!;
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        await using var kill = deadline.Token.Register(() => process.Kill());
-        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        process.ExitCode.ShouldBe(0, string.Concat(output));
-        return output[0].Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
-    }
+    private Task<string[]> RunAsync(string[] arguments) => SampleProgram.RunAsync(folder, arguments);
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using TicketTriage.Agents;
+using TicketTriage.Runaway;
 
 namespace TicketTriage.Models;
 
@@ -32,12 +33,12 @@ public sealed class ScriptedModel : IChatClient
     {
         var prompt = messages.ToList();
         var format = options?.ResponseFormat as ChatResponseFormatJson;
-        var text = JsonSerializer.Deserialize<TicketText>(prompt.First(message => message.Role == ChatRole.User).Text, Json)!;
         var answer = format?.SchemaName switch
         {
-            nameof(Triage) => AsText(TriageAgent.ByRules(text)),
-            nameof(MoodFinding) => AsText(MoodAgent.ByRules(text)),
-            nameof(FraudFinding) => JudgeFraud(text, prompt),
+            nameof(Triage) => AsText(TriageAgent.ByRules(Read<TicketText>(prompt))),
+            nameof(MoodFinding) => AsText(MoodAgent.ByRules(Read<TicketText>(prompt))),
+            nameof(FraudFinding) => JudgeFraud(Read<TicketText>(prompt), prompt),
+            nameof(Clarification) => AsText(ClarifyingAgent.ByRules(Read<string[]>(prompt))),
             var other => throw new NotSupportedException(
                 $"The scripted model has no script for '{other}'. Add one, or use --chat-endpoint."
             ),
@@ -84,6 +85,9 @@ public sealed class ScriptedModel : IChatClient
             ? new FunctionCallContent($"call_{prompt.Count}", FraudAgent.HistoryTool, new Dictionary<string, object?>())
             : AsText(FraudAgent.ByRules(text, new PaymentHistory(0, 0)));
     }
+
+    private static T Read<T>(List<ChatMessage> prompt) =>
+        JsonSerializer.Deserialize<T>(prompt.First(message => message.Role == ChatRole.User).Text, Json)!;
 
     private static TextContent AsText<T>(T value) => new(JsonSerializer.Serialize(value, Json));
 

@@ -92,6 +92,11 @@ public static class CommandLine
         Description = "With --refund-ballot: decide by simple majority, which wrongly pays every one of these refunds.",
     };
 
+    private static readonly Option<bool> Runaway = new("--runaway")
+    {
+        Description = "Instead of the tickets, start two agents that ask each other for clarification until the host holds their loop.",
+    };
+
     private static readonly Option<bool> Monitor = new("--monitor")
     {
         Description =
@@ -129,6 +134,7 @@ public static class CommandLine
             ChatModel,
             RefundBallot,
             WithoutConsensus,
+            Runaway,
             Monitor,
             NoMonitor,
             MonitorUrl,
@@ -177,6 +183,19 @@ public static class CommandLine
         if ((line.GetValue(RefundBallot) || line.GetValue(WithoutConsensus)) && role != Role.All)
         {
             yield return "--refund-ballot runs everything in one process: omit --role.";
+        }
+
+        if (line.GetValue(Runaway) && role != Role.All)
+        {
+            yield return "--runaway runs everything in one process: omit --role.";
+        }
+
+        foreach (var other in new Option[] { RefundBallot, WithoutConsensus, Tickets, ChatEndpoint })
+        {
+            if (line.GetValue(Runaway) && line.GetResult(other) is { Implicit: false })
+            {
+                yield return $"--runaway reads no tickets and asks only the scripted model: omit {other.Name}.";
+            }
         }
 
         if (line.GetValue(Monitor) && line.GetValue(NoMonitor))
@@ -240,11 +259,17 @@ public static class CommandLine
             Migrate = !line.GetValue(NoMigrate),
             RefundBallot = line.GetValue(RefundBallot) || line.GetValue(WithoutConsensus),
             WithoutConsensus = line.GetValue(WithoutConsensus),
+            Runaway = line.GetValue(Runaway),
             Monitor = line.GetValue(Monitor) || (IsOnTerminal(line) && !line.GetValue(NoMonitor)),
             MonitorUrl = line.GetValue(MonitorUrl)!,
-            Chat = (line.GetValue(ChatEndpoint) ?? Variable(ChatEndpointVariable)) is { } endpoint
-                ? new ChatSettings(new Uri(endpoint), (line.GetValue(ChatModel) ?? Variable(ChatModelVariable))!, Variable(ChatKeyVariable))
-                : null,
+            Chat =
+                !line.GetValue(Runaway) && (line.GetValue(ChatEndpoint) ?? Variable(ChatEndpointVariable)) is { } endpoint
+                    ? new ChatSettings(
+                        new Uri(endpoint),
+                        (line.GetValue(ChatModel) ?? Variable(ChatModelVariable))!,
+                        Variable(ChatKeyVariable)
+                    )
+                    : null,
         };
     }
 

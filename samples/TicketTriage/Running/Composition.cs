@@ -1,6 +1,7 @@
 using System.ClientModel;
 using System.ClientModel.Primitives;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +13,7 @@ using TicketTriage.Ballots;
 using TicketTriage.Models;
 using TicketTriage.Outside;
 using TicketTriage.People;
+using TicketTriage.Runaway;
 
 namespace TicketTriage.Running;
 
@@ -26,7 +28,7 @@ public static class Composition
         builder.Logging.SetMinimumLevel(options.Submits ? LogLevel.Error : LogLevel.Information);
         AddBackbone(builder.Services, options);
         AddOutsideWorld(builder.Services, options.Data);
-        // The price of a model behind --chat-endpoint is not known here: pass its ModelPrice to see cost beside the tokens.
+        // The price of a model behind --chat-endpoint is not known here: set it with AddModelPrice to see cost beside the tokens.
         builder.Services.AddSingleton(
             options.Chat is { } chat ? new TicketReader(Connect(chat)) : new TicketReader(new ScriptedModel(), ScriptedModel.Price)
         );
@@ -37,6 +39,10 @@ public static class Composition
             if (options.RefundBallot)
             {
                 RefundBallot.AddAgents(builder.Services);
+            }
+            else if (options.Runaway)
+            {
+                RunawayDemo.AddAgents(builder.Services);
             }
             else if (options is { Monitor: true, Submits: true })
             {
@@ -63,7 +69,7 @@ public static class Composition
 
             if (options.HostsRuns)
             {
-                backbone.AddRuns();
+                backbone.AddRuns(runs => runs.Loops = LoopPolicy.Hold);
                 backbone.AddConsensus(RefundBallot.Policies);
             }
         });

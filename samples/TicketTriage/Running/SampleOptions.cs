@@ -50,6 +50,9 @@ public sealed record SampleOptions
     /// <summary>The same by a mere majority, to see what goes wrong.</summary>
     public bool WithoutConsensus { get; init; }
 
+    /// <summary>Starts a loop between two agents instead of handling tickets.</summary>
+    public bool Runaway { get; init; }
+
     /// <summary>Serves the monitor, submits work for people beside the tickets, and goes on until it is stopped.</summary>
     public bool Monitor { get; init; }
 

@@ -134,6 +134,15 @@ internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string
 
     private static string Short(string text) => text.Length <= 500 ? text : text[..500];
 
+    /// <summary>Returns an SQL condition that is true while a worker owns the attempt and epoch in the columns of the given table.</summary>
+    public static string IsRunning(SqlDialect sql, string of) =>
+        $"""
+            EXISTS (SELECT 1 FROM {sql.Table(
+                "step_claim"
+            )} c WHERE c.run_id = {of}.run_id AND c.step_id = {of}.step_id AND c.attempt = {of}.attempt
+              AND c.epoch = {of}.epoch AND c.state = 'open' AND c.owner IS NOT NULL)
+            """;
+
     /// <summary>Wakes the steps that wait for the key when the unit of work commits.</summary>
     public async ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
     {

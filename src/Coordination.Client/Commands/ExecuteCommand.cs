@@ -20,6 +20,9 @@ internal sealed record ExecuteCommand : StepCommand
     /// <summary>The plan's retry policy; null if it has none.</summary>
     public RetryPolicy? Retry { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.Budgeted"/>
+    public bool? Budgeted { get; init; }
+
     public static ExecuteCommand From(ExecuteStep message) =>
         new()
         {
@@ -33,6 +36,7 @@ internal sealed record ExecuteCommand : StepCommand
             Answers = message.Answers ?? NoAnswers,
             Decision = message.Decision is { } decision ? new DecisionToken(decision.BallotId, decision.Option) : null,
             Retry = message.Retry,
+            Budgeted = message.Budgeted,
         };
 
     public static readonly IReadOnlyDictionary<string, JsonElement> NoAnswers = new Dictionary<string, JsonElement>(StringComparer.Ordinal);

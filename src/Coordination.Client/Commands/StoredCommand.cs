@@ -21,6 +21,7 @@ internal sealed record StoredCommand
     public bool Compensating { get; init; }
     public DecisionToken? Decision { get; init; }
     public RetryPolicy? Retry { get; init; }
+    public bool? Budgeted { get; init; }
 
     /// <summary>Set for a vote.</summary>
     public int? Round { get; init; }
@@ -57,6 +58,7 @@ internal sealed record StoredCommand
                 Answers = step.Answers.Count == 0 ? null : step.Answers,
                 Decision = step.Decision,
                 Retry = step.Retry,
+                Budgeted = step.Budgeted,
             },
             CompensateCommand undo => stored with { Input = undo.Input, Output = undo.Output, Compensating = true },
             VoteCommand vote => stored with { Input = vote.Asked, Round = vote.Round },
@@ -99,5 +101,6 @@ internal sealed record StoredCommand
             Answers = Answers ?? ExecuteCommand.NoAnswers,
             Decision = Decision,
             Retry = Retry,
+            Budgeted = Budgeted,
         };
 }

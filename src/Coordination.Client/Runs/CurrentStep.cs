@@ -36,6 +36,17 @@ internal static class CurrentStep
 /// <param name="Cause">The envelope of its command.</param>
 internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, Envelope Cause)
 {
+    /// <summary>Returns the key of the effect inside which the calling code runs, if any.</summary>
+    public Func<string?> CurrentEffect { get; init; } = () => null;
+
+    public RunOrigin Origin =>
+        new()
+        {
+            RunId = RunId,
+            StepId = StepId,
+            EffectKey = CurrentEffect(),
+        };
+
     public RunParent Asks(string? call) =>
         new()
         {

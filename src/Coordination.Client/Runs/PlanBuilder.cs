@@ -17,6 +17,7 @@ public sealed class PlanBuilder
     private readonly List<PlanStep> steps = [];
     private TimeSpan? deadline;
     private CallLimits? calls;
+    private RunBudget? budget;
 
     internal PlanBuilder(string name) => this.name = name;
 
@@ -36,6 +37,26 @@ public sealed class PlanBuilder
     public PlanBuilder Calls(int? depth = null, int? runs = null)
     {
         calls = new CallLimits { Depth = depth, Runs = runs };
+        return this;
+    }
+
+    /// <summary>Limits what the run may spend together with all runs that it causes, including detached ones.</summary>
+    /// <param name="usd">The limit in US dollars.</param>
+    /// <param name="tokens">The limit in input and output tokens.</param>
+    /// <param name="whenUsedUp">What happens to a call that the budget cannot pay for.</param>
+    /// <param name="strict">Charges the most that a call can cost instead of an estimate.</param>
+    /// <exception cref="ArgumentException">There is no limit, or one is out of range.</exception>
+    public PlanBuilder Budget(decimal? usd = null, long? tokens = null, BudgetMode whenUsedUp = BudgetMode.Hold, bool strict = false)
+    {
+        BudgetArguments.Amounts(usd, tokens);
+        budget = new RunBudget
+        {
+            // Without trailing zeros, so that 5m and 5.00m give the same plan.
+            Usd = usd / 1.000000000000000000000000000m,
+            Tokens = tokens,
+            WhenUsedUp = whenUsedUp == BudgetMode.Hold ? null : EnumNames.Of(whenUsedUp),
+            Strict = strict ? true : null,
+        };
         return this;
     }
 
@@ -140,6 +161,7 @@ public sealed class PlanBuilder
             Steps = [.. steps],
             DeadlineMs = Milliseconds(deadline),
             Calls = calls,
+            Budget = budget,
         };
 
     /// <summary>As <see cref="Build"/>.</summary>

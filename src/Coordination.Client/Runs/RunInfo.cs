@@ -37,6 +37,9 @@ public sealed record RunInfo
     /// <summary>Outputs of the steps that no other depends on, by step id; empty until the run is terminal. Above 64 MB in total, the largest are omitted.</summary>
     public IReadOnlyDictionary<string, JsonElement> Outputs { get; init; } = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
 
+    /// <summary>What the run has cost so far, by itself and with its child runs and votes.</summary>
+    public RunCost Cost { get; init; } = RunCost.None;
+
     /// <summary>The run that the submission joined. Externally stored values belong to that run.</summary>
     internal Guid? JoinedRunId { get; init; }
 

@@ -8,8 +8,9 @@ namespace Coordination.Client;
 /// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
-    private const string Columns =
-        "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems";
+    private readonly string columns =
+        "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
+        + RunCost.Sql(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)");
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
@@ -20,8 +21,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         units.QueryAsync(
             new Statement(
                 $"""
-                SELECT {Columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems FROM {rejections} j
+                SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
+                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL FROM {rejections} j
                   WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
@@ -45,6 +46,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             DeadlineAt = sql.ReadTime(row, 5),
             JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
             Detail = Text(row, 8),
+            Cost = RunCost.Parse(Text(row, 11)),
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
         };
 
@@ -52,7 +54,11 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     public async Task<RunInfo?> FindAsync(Guid runId, CancellationToken cancellationToken, DateTimeOffset? refusedAt = null)
     {
         var id = new StatementParameter("run", runId, ColumnKind.Uuid);
-        var found = await units.QueryAsync(new Statement($"SELECT {Columns} FROM {runs} WHERE run_id = @run", id), Read, cancellationToken);
+        var found = await units.QueryAsync(
+            new Statement($"SELECT {columns} FROM {runs} r WHERE run_id = @run", id),
+            Read,
+            cancellationToken
+        );
         if (found.Count > 0)
         {
             return found[0];

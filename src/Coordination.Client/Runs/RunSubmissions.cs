@@ -83,6 +83,7 @@ internal sealed class RunSubmissions(
                 Requester = options?.Requester ?? ThisProgram,
                 BusinessScope = options?.BusinessScope,
                 Parent = parent?.Asks(call: null),
+                Origin = step?.Cause.Tenant == tenant ? step.Origin : null,
             }
         );
         var envelope = envelopes.Root(parent?.Cause.TransactionId ?? runId, tenant) with
@@ -113,6 +114,7 @@ internal sealed class RunSubmissions(
                 Plan = plan,
                 Requester = step.AgentType,
                 Parent = step.Asks(call),
+                Origin = step.Origin,
             }
         );
         if (mayBeThere)

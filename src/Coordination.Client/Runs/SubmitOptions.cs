@@ -17,7 +17,7 @@ public sealed record SubmitOptions
 
     /// <summary>
     /// Makes a run that a step submits the root of a new tree instead of a child of the step's run. Cancelling the step's run does not cancel it, and it does not count
-    /// towards that tree's limits.
+    /// towards that tree's limits. It still inherits the run's budgets.
     /// </summary>
     public bool Detached { get; init; }
 

@@ -18,6 +18,29 @@ internal static class PlanRules
         }
 
         Calls(path + ".calls", plan.Calls, findings);
+        if (plan.Budget is { } budget)
+        {
+            Budget(path + ".budget", budget, findings);
+        }
+    }
+
+    private static void Budget(string path, RunBudget budget, Findings findings)
+    {
+        if (budget is { Usd: null, Tokens: null })
+        {
+            findings.Fault(path, "must set usd, tokens or both");
+        }
+
+        if (budget.Usd is < 0.000001m or > 1_000_000_000m)
+        {
+            findings.Fault(path + ".usd", "must be from 0.000001 to 1,000,000,000");
+        }
+
+        findings.Range(path + ".tokens", budget.Tokens ?? 1, 1, 1_000_000_000_000_000);
+        if (budget.WhenUsedUp is not (null or "hold" or "fail" or "warn"))
+        {
+            findings.Fault(path + ".whenUsedUp", "must be hold, fail or warn");
+        }
     }
 
     /// <summary>The rules of what steps may call, wherever it stands.</summary>

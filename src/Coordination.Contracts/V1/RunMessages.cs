@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks for a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
-[Contract("run.submit", 1, 3)]
+[Contract("run.submit", 1, 4)]
 public sealed record SubmitRun : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -20,6 +20,9 @@ public sealed record SubmitRun : IRunMessage
 
     /// <summary>The step that asks for the run; absent where no step does. Since 1.2.</summary>
     public RunParent? Parent { get; init; }
+
+    /// <summary>The step that submits the run, also if the run is detached. Absent: the parent, if any. Since 1.4.</summary>
+    public RunOrigin? Origin { get; init; }
 }
 
 /// <summary>The step that asked for a run, which is then a child of the step's run.</summary>

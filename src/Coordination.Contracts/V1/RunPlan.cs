@@ -19,6 +19,9 @@ public sealed record RunPlan
     /// plan of a tree's first run that no step has submitted. Since 1.3.
     /// </summary>
     public CallLimits? Calls { get; init; }
+
+    /// <summary>What the run and all runs that it causes may spend. Inherited budgets apply too. Since 1.4.</summary>
+    public RunBudget? Budget { get; init; }
 }
 
 /// <summary>How large the tree of a run may become by calls of its steps, before a person is asked.</summary>

@@ -22,6 +22,16 @@ internal static class RunRules
             }
         }
 
+        if (message.Origin is { } origin)
+        {
+            findings.Id("origin.runId", origin.RunId);
+            findings.StepId("origin.stepId", origin.StepId);
+            if (origin.EffectKey is { } key)
+            {
+                findings.Text("origin.effectKey", key, 100);
+            }
+        }
+
         PlanRules.Check("plan", message.Plan, findings);
     }
 

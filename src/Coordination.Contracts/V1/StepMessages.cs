@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks an agent type to carry out one attempt of a step.</summary>
-[Contract("step.execute", 1, 2)]
+[Contract("step.execute", 1, 3)]
 public sealed record ExecuteStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -24,6 +24,9 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>How the plan wants the step tried again: the same holds for the calls within it. Absent: the plan says nothing. Since 1.2.</summary>
     public RetryPolicy? Retry { get; init; }
+
+    /// <summary>A budget covers the step's run, so the worker charges each paid call before it makes it. Since 1.3.</summary>
+    public bool? Budgeted { get; init; }
 }
 
 /// <summary>A decision of a ballot, as those name it who act on it.</summary>

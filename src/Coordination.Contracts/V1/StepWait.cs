@@ -37,9 +37,12 @@ public static class WaitReason
     /// <summary>The agent sleeps.</summary>
     public const string Sleep = "sleep";
 
+    /// <summary>A budget is used up.</summary>
+    public const string Budget = "budget";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
-    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Other];
+    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Other];
 }

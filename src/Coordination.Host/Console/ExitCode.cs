@@ -34,4 +34,8 @@ internal sealed class CommandFailure(int exitCode, string message, IReadOnlyList
 
     /// <summary>Further facts for <c>--json</c>, for example the problems of a plan; the message names them too.</summary>
     public IReadOnlyList<object>? Details { get; } = details;
+
+    /// <summary>Reports an argument that the library refused, without the parameter's name, which means nothing on a command line.</summary>
+    public static CommandFailure Of(int exitCode, ArgumentException refused) =>
+        new(exitCode, refused.Message.Split($" (Parameter '{refused.ParamName}')")[0], inner: refused);
 }

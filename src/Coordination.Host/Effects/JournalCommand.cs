@@ -103,7 +103,10 @@ internal static class JournalCommand
             lines.Sum(l => l.OutputTokens ?? 0),
             lines.Sum(l => l.CostMicroUsd ?? 0)
         );
+        var partial = lines.Exists(line => line is { InputTokens: not null, CostMicroUsd: null }) ? "at least " : "";
         if (input + written > 0)
-            output.Line($"models: {input:N0} input tokens, {written:N0} output tokens{(cost > 0 ? $", ${cost / 1_000_000m:0.####}" : "")}");
+            output.Line(
+                $"models: {input:N0} input tokens, {written:N0} output tokens{(cost > 0 ? $", {partial}${cost / 1_000_000m:0.####}" : "")}"
+            );
     }
 }

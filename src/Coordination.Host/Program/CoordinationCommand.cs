@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Coordination.Host.Agents;
 using Coordination.Host.Ballots;
+using Coordination.Host.Budgets;
 using Coordination.Host.DeadLetters;
 using Coordination.Host.Effects;
 using Coordination.Host.Migrations;
@@ -31,6 +32,9 @@ internal static class CoordinationCommand
         root.Add(RunsCommand.Build(terminal));
         foreach (var command in StopCommands.Build(terminal))
             root.Add(command);
+        root.Add(BudgetsCommand.Build(terminal));
+        root.Add(PricesCommand.Build(terminal));
+        root.Add(SpendCommand.Build(terminal));
         root.Add(EffectsCommand.Build(terminal));
         root.Add(JournalCommand.Build(terminal));
         root.Add(BallotsCommand.Build(terminal));

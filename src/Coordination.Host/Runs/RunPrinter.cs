@@ -18,6 +18,7 @@ internal static class RunPrinter
             output.Line($"compensated  {string.Join(", ", run.Compensated)}");
         if (run.NotCompensated.Count > 0)
             output.Line($"not compensated  {string.Join(", ", run.NotCompensated)}");
+        Cost(run.Cost, output);
         foreach (var (step, result) in run.Outputs.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             output.Line($"output       {step}: {result.GetRawText()}");
     }
@@ -35,6 +36,7 @@ internal static class RunPrinter
         output.Line($"accepted     {Output.When(run.AcceptedAt)}, deadline {Output.When(run.DeadlineAt)}");
         if (run.EndedAt is { } ended)
             output.Line($"ended        {Output.When(ended)} after {(ended - run.AcceptedAt).TotalSeconds:0.0} s");
+        Cost(details.Cost, output);
         if (run.JoinedRunId is { } joined)
             output.Line($"joined       run {joined}: the same requester and scope");
         if (details.Parent is { } parent)
@@ -56,6 +58,8 @@ internal static class RunPrinter
             Question(run.RunId, step, output);
         foreach (var ballot in details.BallotsForPeople)
             output.Line($"to decide    {BallotCommand(ballot)}");
+        foreach (var hold in details.BudgetHolds ?? [])
+            output.Line(hold.Lines());
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
         {
             foreach (var member in outputs.EnumerateObject())
@@ -63,6 +67,16 @@ internal static class RunPrinter
         }
         foreach (var entry in details.History ?? [])
             output.Line(Entry(entry));
+    }
+
+    private static void Cost(RunCost? cost, Output output)
+    {
+        if (cost is not { Total.Calls: > 0 })
+            return;
+        output.Line($"own cost     {Sum(cost.Own)}");
+        output.Line($"total cost   {Sum(cost.Total)}, with child runs and votes");
+
+        static string Sum(Spend spend) => $"{spend} for {spend.Tokens:N0} tokens in {spend.Calls:N0} call(s)";
     }
 
     /// <summary>Prints the whole question of a step, and the command that answers it.</summary>

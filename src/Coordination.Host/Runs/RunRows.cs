@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Host.Budgets;
 using Coordination.Monitor;
 using Coordination.Workers;
 
@@ -107,6 +108,11 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
 
     /// <summary>Who had the run undone after its end, and why.</summary>
     public RunCancel? Undo { get; init; }
+
+    public RunCost? Cost { get; init; }
+
+    /// <summary>The budgets that hold the run, or a run that it has caused.</summary>
+    public IReadOnlyList<HoldingBudget>? BudgetHolds { get; init; }
 }
 
 /// <summary>Where a run may stand.</summary>

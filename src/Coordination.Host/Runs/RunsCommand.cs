@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Coordination.Host.Budgets;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Monitor;
@@ -148,7 +149,7 @@ internal static class RunsCommand
     {
         var id = RunId();
         var history = new Option<bool>("--history") { Description = "Also show every state transition." };
-        var command = new Command("show", "Show a run with its steps.") { id, history }.WithExamples(
+        var command = new Command("show", "Show a run with its steps and its cost.") { id, history }.WithExamples(
             "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history"
         );
         Invocation.Attach(
@@ -168,6 +169,11 @@ internal static class RunsCommand
                     Parent = await office.Tree.ParentAsync(details.Run.RunId, moment: null, cancellationToken),
                     Children = await office.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
+                    Cost = (await office.Runs.GetAsync(details.Run.RunId, cancellationToken))?.Cost,
+                    BudgetHolds = await new BudgetViews(office.Database).HoldsAsync(
+                        details.Run.JoinedRunId ?? details.Run.RunId,
+                        cancellationToken
+                    ),
                 };
                 // What is parked is often why a run does not move.
                 var parked = await office.DeadLetters.ListAsync(reason: null, details.Run.RunId, limit: 5, cancellationToken);

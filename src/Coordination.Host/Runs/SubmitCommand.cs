@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Host.Budgets;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Workers;
@@ -36,6 +37,11 @@ internal static class SubmitCommand
             CustomParser = CommonOptions.Id,
         };
         var tenant = new Option<string?>("--tenant") { Description = "The run's tenant. Default: default.", HelpName = "TENANT" };
+        var budget = new Option<string?>("--budget")
+        {
+            Description = "The most that the run and all runs that it causes may spend, in US dollars. Overrides the plan's budget.usd.",
+            HelpName = "USD",
+        };
         var wait = new Option<bool>("--wait") { Description = "Wait until the run ends. Exits with code 0 only if it completed." };
         var timeout = new Option<double>("--timeout")
         {
@@ -50,11 +56,13 @@ internal static class SubmitCommand
             scope,
             runId,
             tenant,
+            budget,
             wait,
             timeout,
         }.WithExamples(
             "coordination submit plan.json",
             "coordination submit plan.json --wait --timeout 120 --json",
+            "coordination submit plan.json --budget 5",
             "generate-plan | coordination submit - --scope ticket/4711"
         );
         Invocation.Attach(
@@ -74,7 +82,10 @@ internal static class SubmitCommand
                     && (whose.Length is < 1 or > 64 || whose.Any(c => !(char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')))
                 )
                     throw new CommandFailure(ExitCode.Usage, "--tenant must have 1 to 64 characters from a-z, 0-9 and -.");
+                var usd = Amounts.Usd(budget.Name, arguments.GetValue(budget));
                 var plan = await PlanFile.ReadAsync(arguments.GetValue(file)!, terminal, who, cancellationToken);
+                if (usd is not null)
+                    plan = plan with { Budget = (plan.Budget ?? new RunBudget()) with { Usd = usd } };
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var options = new SubmitOptions
                 {
@@ -109,7 +120,7 @@ internal static class SubmitCommand
         invocation.Output.Line($"{id}");
         var run = await UntilAsync(invocation, office, id, _ => true, VerdictTime, cancellationToken);
         Refuse(run, id);
-        var joined = run is null ? null : (await new RunViews(office.Database).FindAsync(id, cancellationToken))?.JoinedRunId;
+        var joined = run is null ? null : (await RowAsync(office, id, cancellationToken))?.JoinedRunId;
         if (joined is not null)
             invocation.Output.Note($"The submission joined run {joined}, which has the same scope and is unfinished.");
         if (run?.DeadlineAt is { } deadline)
@@ -139,7 +150,7 @@ internal static class SubmitCommand
         var run = await UntilAsync(invocation, office, id, run => run.IsTerminal, timeout, cancellationToken);
         if (run is not { IsTerminal: true })
         {
-            var waits = run is null ? null : (await new RunViews(office.Database).FindAsync(id, cancellationToken))?.WaitsFor;
+            var waits = run is null ? null : (await RowAsync(office, id, cancellationToken))?.WaitsFor;
             throw new CommandFailure(
                 ExitCode.Failed,
                 $"Run {id} has not ended after {timeout.TotalSeconds:0.#} s: it is {run?.Status ?? "not accepted yet (is a host running?)"}"
@@ -149,6 +160,19 @@ internal static class SubmitCommand
         Refuse(run, id);
         invocation.Output.Show(run, _ => RunPrinter.Outcome(run, invocation.Output));
         return RunStatus.ExitCodeOf(run.Status);
+    }
+
+    /// <summary>Returns null under a team's login, which may submit a run but may not read the operators' view of it.</summary>
+    private static async Task<RunRow?> RowAsync(Office office, Guid id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await new RunViews(office.Database).FindAsync(id, cancellationToken);
+        }
+        catch (Npgsql.PostgresException refused) when (refused.SqlState == Npgsql.PostgresErrorCodes.InsufficientPrivilege)
+        {
+            return null;
+        }
     }
 
     /// <exception cref="CommandFailure">The run was rejected; the message has every problem.</exception>
@@ -177,6 +201,7 @@ internal static class SubmitCommand
         var time = TimeProvider.System;
         var begin = time.GetTimestamp();
         var wondered = false;
+        var holds = new HoldReporter(office.Database, runId, invocation.Output.Note);
         while (true)
         {
             var run = await office.Runs.GetAsync(runId, cancellationToken);
@@ -185,6 +210,8 @@ internal static class SubmitCommand
                 return run;
             if (run is null)
                 await ThrowIfParkedAsync(office, runId, cancellationToken);
+            else
+                await holds.CheckAsync(cancellationToken);
             if (run is null && waited >= VerdictTime && !wondered)
             {
                 wondered = true;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Host.Budgets;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Spectre.Console;
@@ -47,6 +48,7 @@ internal static class WatchCommand
         Guid? stop = null;
         var asked = new HashSet<(string StepId, int Attempt)>();
         var ballots = new HashSet<Guid>();
+        var holds = new HoldReporter(office.Database, runId, output.Line);
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
@@ -73,6 +75,7 @@ internal static class WatchCommand
                 output.Line($"to decide    {RunPrinter.BallotCommand(ballot)}");
             if (RunStatus.IsTerminal(details.Run.Status))
                 return details;
+            await holds.CheckAsync(cancellationToken);
             await Task.Delay(Pause, TimeProvider.System, cancellationToken);
         }
     }

@@ -28,6 +28,12 @@ internal sealed class Office : IAsyncDisposable
 
     public StopClient Stops => services.GetRequiredService<StopClient>();
 
+    public BudgetClient Budgets => services.GetRequiredService<BudgetClient>();
+
+    public PriceClient Prices => services.GetRequiredService<PriceClient>();
+
+    public IUnitOfWorkFactory Units => services.GetRequiredService<IUnitOfWorkFactory>();
+
     public KnownStops KnownStops => services.GetRequiredService<KnownStops>();
 
     public StopReach StopReach => services.GetRequiredService<StopReach>();

@@ -20,7 +20,10 @@ internal static class Failures
                 string.Join('\n', several.Cast<OptionsValidationException>().SelectMany(one => one.Failures))
             ),
             InvalidOperationException { InnerException: PostgresException inner } => Explain(inner),
-            PostgresException { SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.InvalidSchemaName } => new(
+            PostgresException
+            {
+                SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.InvalidSchemaName
+            } => new(
                 ExitCode.PendingMigrations,
                 "The database lacks tables or views this command reads. Run `coordination migrate` with a user that may create tables."
             ),

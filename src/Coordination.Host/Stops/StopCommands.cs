@@ -68,7 +68,7 @@ internal static class StopCommands
                 catch (ArgumentException error)
                 {
                     var code = error is NothingToStopException run ? (run.IsOver ? ExitCode.Failed : ExitCode.NotFound) : ExitCode.Usage;
-                    throw new CommandFailure(code, Plain(error), inner: error);
+                    throw CommandFailure.Of(code, error);
                 }
             }
         );
@@ -102,10 +102,6 @@ internal static class StopCommands
             "run" => StopTarget.Run(await RunReference.FindAsync(office, name!, cancellationToken)),
             _ => StopTarget.Tree(await RunReference.FindAsync(office, name!, cancellationToken)),
         };
-
-    /// <summary>The name of a parameter says nothing to whoever types.</summary>
-    private static string Plain(ArgumentException error) =>
-        error.Message.Replace($" (Parameter '{error.ParamName}')", "", StringComparison.Ordinal);
 
     /// <summary>What is stopped, in words that <c>stop</c> takes: a tree by a run of it.</summary>
     private static string Covered(FleetStop stop) =>

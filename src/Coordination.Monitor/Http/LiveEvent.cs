@@ -67,6 +67,7 @@ internal sealed class LiveTopics
         "agents",
         "figures",
         "stops",
+        "spend",
     ];
     private static readonly string[] Single = ["run:", "ballot:", "operation:"];
     private readonly HashSet<string> heard;

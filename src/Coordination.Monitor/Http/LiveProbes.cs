@@ -15,7 +15,7 @@ internal sealed class LiveProbes(Reads reads)
 
     /// <summary>Topics with a probe.</summary>
     public static IReadOnlyList<string> Topics { get; } =
-    ["ballots", "dead-letters", "effects", "timers", "operations", "agents", "figures", "flow", "stops"];
+    ["ballots", "dead-letters", "effects", "timers", "operations", "agents", "figures", "flow", "stops", "spend"];
 
     public Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
         topic switch
@@ -48,6 +48,12 @@ internal sealed class LiveProbes(Reads reads)
             "figures" => ProbeAsync($"SELECT changed_at FROM {T("monitor_figure_feed")}", cancellationToken),
             "stops" => ProbeAsync(
                 $"SELECT max(set_at), count(CASE WHEN ended_at IS NULL AND (ends_at IS NULL OR ends_at > {sql.Now}) THEN 1 END) FROM {T("fleet_stop")}",
+                cancellationToken
+            ),
+            "spend" => ProbeAsync(
+                $"SELECT (SELECT max(changed_at) FROM {T("run_cost")}), (SELECT max(changed_at) FROM {T("budget")}), "
+                    + $"(SELECT count(*) FROM {T("budget")} WHERE period IS NOT NULL), (SELECT count(*) FROM {T("budget_wait")}), "
+                    + $"(SELECT max(raised_at) FROM {T("spend_alert")})",
                 cancellationToken
             ),
             _ => Task.FromResult(""),

@@ -39,6 +39,7 @@ public static class MonitorEndpoints
         api.MapLetter();
         api.MapAgent();
         api.MapFigure();
+        api.MapSpend();
         api.MapFlow();
         api.MapOperation();
         api.MapStop();

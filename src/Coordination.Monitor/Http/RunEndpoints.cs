@@ -223,7 +223,7 @@ internal static class RunEndpoints
             isPast ? file.LastAt : null,
             spent.Input,
             spent.Output,
-            spent.Cost,
+            spent.Cost.MicroUsd,
             trace,
             file.Run.Compensated,
             told.Cancel is { } cancel ? new RunCancel(cancel.By, cancel.Note, cancel.At) : null,
@@ -233,6 +233,7 @@ internal static class RunEndpoints
             Parent = await tree.ParentAsync(file.Run.RunId, file.Moment, stop),
             Children = await tree.ChildrenAsync(file.Run.RunId, file.Moment, stop),
             Undo = told.Undo is { } undo ? new RunCancel(undo.By, undo.Note, undo.At) : null,
+            HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
         };
     }
 

@@ -33,6 +33,15 @@ internal static class RunExport
         ("agents", (run, _) => string.Join(' ', run.Agents)),
         ("tokens", (run, _) => run.Tokens),
         ("cost_usd", (run, _) => run.CostMicroUsd / 1_000_000m),
+        // An unknown total is empty, because a spreadsheet would read 0 as free.
+        (
+            "total_cost_usd",
+            (run, _) =>
+                run.TotalCost is { IsPartial: true, MicroUsd: 0 } ? null : (run.TotalCost?.MicroUsd ?? run.CostMicroUsd) / 1_000_000m
+        ),
+        ("total_tokens", (run, _) => run.TotalCost?.Tokens ?? run.Tokens),
+        ("unknown_calls", (run, _) => run.TotalCost?.UnknownCalls ?? 0),
+        ("estimated_calls", (run, _) => run.TotalCost?.EstimatedCalls ?? 0),
     ];
 
     /// <summary>The names of the columns, behind the mark by which spreadsheets know UTF-8.</summary>

@@ -20,6 +20,7 @@ internal static class WorkReadsRegistration
         services.AddSingleton<FigureReads>();
         services.AddSingleton<RunFigures>();
         services.AddSingleton<TypicalReads>();
+        services.AddSingleton<SpendReads>();
         services.AddSingleton<NoticeStore>();
         services.AddSingleton<OverviewReads>();
         services.AddSingleton<DecisionReads>();

@@ -12,7 +12,7 @@ public enum MonitorRole
     /// <summary>Cancels runs, moves and cancels timers, retries, edits and discards dead letters, says what became of effects in doubt.</summary>
     Operator,
 
-    /// <summary>Answers ballots and the questions of agents.</summary>
+    /// <summary>Answers ballots and the questions of agents, and raises budgets.</summary>
     Approver,
 
     /// <summary>Everything an operator and an approver may do, and what overrides others: cancelling a ballot.</summary>

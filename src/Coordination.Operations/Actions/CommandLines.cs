@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 
 namespace Coordination.Operations;
@@ -37,6 +38,8 @@ internal static class CommandLines
             OperationKind.LetterRetry => $"coordination dead-letters retry {Letters(targets)}",
             OperationKind.LetterEdit => $"coordination dead-letters edit {target.Letter} --body FILE",
             OperationKind.LetterDiscard => $"coordination dead-letters discard {Letters(targets)}{Option("because", reason)}",
+            OperationKind.BudgetRaise =>
+                $"coordination budgets raise {Quoted(target.Budget)}{Option("usd", given.Usd?.ToString(CultureInfo.InvariantCulture))}{Option("tokens", given.Tokens?.ToString(CultureInfo.InvariantCulture))}",
             _ => null,
         };
     }
@@ -51,6 +54,7 @@ internal static class CommandLines
             { Effect: { } effect } => $"effect {effect} of run {target.Run}",
             { Question: { } question } => $"question {question} of step {target.Step}, run {target.Run}",
             { Run: { } run } => $"run {run}",
+            { Budget: { } budget } => $"budget {budget}",
             _ => "nothing",
         };
 

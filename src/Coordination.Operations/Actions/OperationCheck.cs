@@ -79,12 +79,19 @@ internal static class OperationCheck
         {
             if (select.AsOf is { Year: < 2000 or > 2200 })
                 yield return Fault("select.asOf", "asOf must be the value that a dry run returned.");
-            if (new[] { select.Query, select.Group, select.Reason, select.Type }.Any(text => text is { Length: > MostQuery }))
+            if (
+                new[] { select.Query, select.Group, select.Reason, select.Type, select.Budget }.Any(text => text is { Length: > MostQuery })
+            )
                 yield return Fault("select", $"A filter can have at most {MostQuery} characters.");
             if (!kind.ForMany)
                 yield return Fault("select", $"{kind.Name} takes exactly one target.");
             else if (kind.Name == OperationKind.TimerCancel)
                 yield return Fault("select", "Timers cannot be selected by a filter. List them in targets.");
+            else if (select.Budget is not null)
+            {
+                if (kind.Name != OperationKind.RunCancel || select is not { Query: null, Group: null, Reason: null, Type: null, Run: null })
+                    yield return Fault("select.budget", "Only run.cancel can select by budget, and not together with another filter.");
+            }
             else if (select.IsOfLetters == kind.IsOfRuns)
                 yield return Fault(
                     "select",
@@ -125,7 +132,15 @@ internal static class OperationCheck
     /// <summary>Names are short, and there; what a kind does not know of is somebody's mistake.</summary>
     private static string? TooMuch(OperationTarget target, List<string> given, OperationKind kind)
     {
-        foreach (var (name, text) in new[] { ("step", target.Step), ("question", target.Question), ("effect", target.Effect) })
+        foreach (
+            var (name, text) in new[]
+            {
+                ("step", target.Step),
+                ("question", target.Question),
+                ("effect", target.Effect),
+                ("budget", target.Budget),
+            }
+        )
         {
             if (text is { Length: > MostName })
                 return $"The target's {name} has {text.Length} characters, but at most {MostName} are allowed.";
@@ -193,6 +208,23 @@ internal static class OperationCheck
             case OperationKind.LetterEdit when given.Body.Length > MostBody:
                 yield return Fault("parameters.body", $"The body has {given.Body.Length} characters; the limit is {MostBody}.");
                 break;
+            case OperationKind.BudgetRaise when AmountFault(given.Usd, given.Tokens) is { } fault:
+                yield return fault;
+                break;
+        }
+    }
+
+    /// <summary>Returns what is wrong with the amounts of a budget, or null.</summary>
+    public static BodyProblem? AmountFault(decimal? usd, long? tokens)
+    {
+        try
+        {
+            BudgetArguments.Amounts(usd, tokens);
+            return null;
+        }
+        catch (ArgumentException bad)
+        {
+            return Fault($"parameters.{bad.ParamName}", bad.Message.Split(" (Parameter '", 2)[0]);
         }
     }
 

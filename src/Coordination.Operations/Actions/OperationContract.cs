@@ -42,6 +42,12 @@ public sealed record OperationTarget
 
     /// <summary>A dead letter's number.</summary>
     public long? Letter { get; init; }
+
+    // New members are omitted when null, so that the hash of a request that an earlier release has stored stays the same.
+
+    /// <summary>A budget's id.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Budget { get; init; }
 }
 
 /// <summary>Targets by a filter.</summary>
@@ -63,11 +69,15 @@ public sealed record OperationSelect
     /// <summary>Of open dead letters: those of a run.</summary>
     public Guid? Run { get; init; }
 
+    /// <summary>run.cancel: the runs that this budget holds, and the roots of their trees.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Budget { get; init; }
+
     /// <summary>Only what was there at this time, as a dry run said: what was seen is what is done.</summary>
     public DateTimeOffset? AsOf { get; init; }
 
     [JsonIgnore]
-    public bool IsOfLetters => Query is null;
+    public bool IsOfLetters => Query is null && Budget is null;
 }
 
 /// <summary>How it is done. What a kind does not use must be absent.</summary>
@@ -106,6 +116,14 @@ public sealed record OperationParameters
 
     /// <summary>Of many: so many a second at most, 0.01 to 1,000.</summary>
     public double? PerSecond { get; init; }
+
+    /// <summary>budget.raise: US dollars to add to the limit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public decimal? Usd { get; init; }
+
+    /// <summary>budget.raise: tokens to add to the limit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Tokens { get; init; }
 }
 
 /// <summary>What was asked and what became of it.</summary>

@@ -67,11 +67,11 @@ internal sealed class OperationDesk(
         }
     }
 
-    /// <summary>Whether what is asked for is about these tenants' work alone. Timers and dead letters are nobody's.</summary>
+    /// <summary>Whether what is asked for is about these tenants' work alone. Timers, dead letters and budgets are nobody's.</summary>
     private async Task<bool> IsOfAsync(IReadOnlySet<string> own, OperationRequest request, CancellationToken cancellationToken)
     {
         if (request.Select is { } select)
-            return !select.IsOfLetters;
+            return select.Query is not null;
         var targets = request.Targets!;
         if (targets.Any(target => target.Run is null && target.Ballot is null))
             return false;
@@ -345,6 +345,7 @@ internal sealed class OperationDesk(
             { Letter: { } letter } => $"/dead-letters/m/{letter}",
             { Ballot: { } ballot } => $"/consensus/{ballot}",
             { Run: { } run } => $"/runs/{run}",
+            { Budget: not null } => "/spend",
             _ => null,
         };
 

@@ -31,6 +31,7 @@ internal sealed record OperationKind(
     public const string LetterRetry = "dead-letter.retry";
     public const string LetterEdit = "dead-letter.edit";
     public const string LetterDiscard = "dead-letter.discard";
+    public const string BudgetRaise = "budget.raise";
 
     public static IReadOnlyList<OperationKind> All { get; } =
     [
@@ -55,6 +56,7 @@ internal sealed record OperationKind(
             ["body", "retry"]
         ),
         new(LetterDiscard, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["letter"], ["perSecond"]),
+        new(BudgetRaise, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["budget"], ["usd", "tokens"]),
     ];
 
     /// <summary>Whether a filter of the run list chooses its targets, and not one of dead letters.</summary>

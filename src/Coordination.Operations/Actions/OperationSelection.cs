@@ -1,9 +1,10 @@
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
 /// <summary>Turns a filter into the targets it means, once, as of a time.</summary>
-internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupReads groups)
+internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupReads groups, BudgetClient budgets)
 {
     /// <summary>Targets of one operation at most.</summary>
     public const int Most = 100_000;
@@ -22,8 +23,23 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
         CancellationToken cancellationToken
     ) =>
         request.Select is not { } select ? request.Targets!
+        : select.Budget is { } budget ? await HeldAsync(budget, asOf, cancellationToken)
         : select.IsOfLetters ? await LettersAsync(select, asOf, cancellationToken)
         : await RunsAsync(select.Query!, request.Kind == OperationKind.RunAgain, tenants, asOf, cancellationToken);
+
+    private async Task<IReadOnlyList<OperationTarget>> HeldAsync(string budget, DateTimeOffset asOf, CancellationToken cancellationToken) =>
+        await reads.QueryAsync(
+            new Statement(
+                $"""
+                SELECT run_id FROM {sql.Table("monitor_run_source")} WHERE {sql.AnyOf("run_id", "@runs")} AND accepted_at <= @as_of
+                ORDER BY accepted_at LIMIT {Most}
+                """,
+                ("runs", (await budgets.HeldRunsAsync(budget, cancellationToken)).ToArray(), ColumnKind.Uuid),
+                ("as_of", asOf, ColumnKind.Time)
+            ),
+            row => new OperationTarget { Run = sql.ReadGuid(row, 0) },
+            cancellationToken
+        );
 
     private async Task<IReadOnlyList<OperationTarget>> LettersAsync(
         OperationSelect select,

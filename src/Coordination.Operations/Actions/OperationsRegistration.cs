@@ -38,6 +38,7 @@ internal static class OperationsRegistration
         services.AddSingleton<OperationAct, RetryLetterAct>();
         services.AddSingleton<OperationAct, EditLetterAct>();
         services.AddSingleton<OperationAct, DiscardLetterAct>();
+        services.AddSingleton<OperationAct, RaiseBudgetAct>();
     }
 
     /// <summary>Carries out operations on many targets in this process.</summary>

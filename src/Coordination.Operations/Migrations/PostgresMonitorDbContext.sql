@@ -444,3 +444,13 @@ GROUP BY agent_type, owner;
 
 INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
 VALUES ('20261227140000_Waits', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+
+ALTER TABLE coordination.monitor_run ADD COLUMN costs text;
+ALTER TABLE coordination.monitor_run ADD COLUMN total_calls bigint NOT NULL DEFAULT 0;
+ALTER TABLE coordination.monitor_run ADD COLUMN total_micro_usd bigint NOT NULL DEFAULT 0;
+CREATE INDEX ix_monitor_run_total ON coordination.monitor_run (total_micro_usd, run_id);
+
+INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
+VALUES ('20261227150300_RunTotals', '10.0.15');

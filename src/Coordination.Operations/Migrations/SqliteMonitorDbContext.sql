@@ -290,3 +290,11 @@ GROUP BY agent_type, owner;
 
 INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
 VALUES ('20261227140000_Waits', '10.0.15');
+
+ALTER TABLE monitor_run ADD COLUMN costs TEXT;
+ALTER TABLE monitor_run ADD COLUMN total_calls INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE monitor_run ADD COLUMN total_micro_usd INTEGER NOT NULL DEFAULT 0;
+CREATE INDEX ix_monitor_run_total ON monitor_run (total_micro_usd, run_id);
+
+INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
+VALUES ('20261227150300_RunTotals', '10.0.15');

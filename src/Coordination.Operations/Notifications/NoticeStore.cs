@@ -77,6 +77,20 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
         return (open, told, now[0]);
     }
 
+    /// <summary>Returns those of the topics whose alert was delivered and has closed since.</summary>
+    public Task<IReadOnlyList<string>> ReportedAsync(string[] topics, CancellationToken cancellationToken) =>
+        reads.QueryAsync(
+            new Statement(
+                $"""
+                SELECT m.topic FROM {matters} m JOIN {notices} n ON n.matter_id = m.id
+                WHERE m.ended_at IS NOT NULL AND n.status = 'delivered' AND {sql.AnyOf("m.topic", "@topics")}
+                """,
+                new StatementParameter("topics", topics, ColumnKind.Text)
+            ),
+            row => row.GetString(0),
+            cancellationToken
+        );
+
     /// <summary>Stores a new alert, unless another process has just stored it.</summary>
     public Statement Begin(Guid id, string topic, string kind, string title, string href) =>
         new(

@@ -25,6 +25,7 @@ internal sealed record Situation
 
     /// <summary>Receivers of notices that could not be reached.</summary>
     public IReadOnlyList<DeafReceiver> Deaf { get; init; } = [];
+    public IReadOnlyList<SpendAlert> SpendAlerts { get; init; } = [];
 }
 
 /// <summary>An agent type that submissions name and nobody has announced.</summary>
@@ -55,6 +56,13 @@ internal static class AttentionList
             [
                 .. Some(Ballots(now), "/consensus?status=people", "ballot waits for people", "ballots wait for people"),
                 .. Some(Questions(now), "/decisions", "question of an agent waits for an answer", "questions of agents wait for an answer"),
+                .. Some(
+                    [.. now.SpendAlerts.Where(alert => alert.Hold is not null).Select(Of)],
+                    "/decisions",
+                    "budget holds work",
+                    "budgets hold work"
+                ),
+                .. Some([.. now.SpendAlerts.Where(alert => alert.Hold is null).Select(Of)], "/spend", "spend alert", "spend alerts"),
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),
@@ -69,7 +77,35 @@ internal static class AttentionList
         );
 
     public static NavCounts Counts(Situation now, IReadOnlyList<Attention> attention) =>
-        new(attention.Count, now.Stuck.Count, now.Ballots.Count, now.Questions.Count, now.Doubts.Count, now.Letters.Open);
+        new(attention.Count, now.Stuck.Count, now.Ballots.Count, now.Questions.Count, now.Doubts.Count, now.Letters.Open)
+        {
+            Budgets = now.SpendAlerts.Count(alert => alert.Hold is not null),
+        };
+
+    public static Attention Of(SpendAlert alert) =>
+        new(
+            alert.Hold is null ? AttentionKind.Spend : AttentionKind.Budget,
+            alert.Hold is null ? "warn" : "vote",
+            alert.Kind switch
+            {
+                "budget-held" => $"A budget holds work of {alert.AgentType}",
+                "budget-warning" => "A budget is 80 % used",
+                "budget-exceeded" => "A budget is exceeded",
+                "loop" => "Agents may be in a loop",
+                "expensive-chain" => "A run is expensive",
+                _ => "A spend alert was raised",
+            },
+            string.IsNullOrEmpty(alert.Owner) ? alert.Message : $"{alert.Message} The owner of {alert.AgentType} is {alert.Owner}.",
+            alert.RaisedAt,
+            null,
+            alert.Hold is { } hold ? $"/decisions?open={Uri.EscapeDataString($"budget:{hold.BudgetId}")}"
+                : alert.RunId is { } run ? $"/runs/{run}"
+                : "/spend",
+            1
+        )
+        {
+            Topic = alert.Id,
+        };
 
     private static List<Attention> Some(List<Attention> all, string more, string one, string many)
     {

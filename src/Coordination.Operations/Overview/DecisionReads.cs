@@ -12,12 +12,13 @@ internal sealed class DecisionReads
     private readonly SqlDialect sql;
     private readonly BallotReads ballots;
     private readonly EffectReads effects;
+    private readonly SpendReads spend;
     private readonly TimeProvider time;
     private readonly Shared<OpenDecisions> shared;
 
-    public DecisionReads(Reads reads, BallotReads ballots, EffectReads effects, TimeProvider time)
+    public DecisionReads(Reads reads, BallotReads ballots, EffectReads effects, SpendReads spend, TimeProvider time)
     {
-        (this.reads, sql, this.ballots, this.effects, this.time) = (reads, reads.Dialect, ballots, effects, time);
+        (this.reads, sql, this.ballots, this.effects, this.spend, this.time) = (reads, reads.Dialect, ballots, effects, spend, time);
         shared = new(time, TimeSpan.FromSeconds(1), cancellationToken => ReadAsync(null, cancellationToken));
     }
 
@@ -29,9 +30,12 @@ internal sealed class DecisionReads
     private async Task<OpenDecisions> ReadAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
+        // A budget can cover the work of several tenants.
+        var alerts = tenants is null ? await spend.AlertsAsync(cancellationToken) : [];
         var all = DecisionRules.Order(
             [
                 .. await QuestionsAsync(tenants, cancellationToken),
+                .. alerts.Where(alert => alert.Hold is not null).Select(alert => Of(alert)),
                 .. (await effects.PageAsync("indoubt", null, null, null, MostOfOneKind, cancellationToken, tenants))
                     .Rows.Where(effect => effect.QuestionId is not null)
                     .Select(effect => Of(effect)),
@@ -122,6 +126,27 @@ internal sealed class DecisionReads
             )
                 .DistinctBy(run => run.Id)
                 .ToDictionary(run => run.Id, run => (run.Name, run.About));
+
+    private static OpenDecision Of(SpendAlert alert) =>
+        new(
+            $"budget:{alert.Hold!.BudgetId}:{alert.RaisedAt.ToUnixTimeMilliseconds()}",
+            DecisionRules.Budget,
+            alert.Id,
+            alert.RaisedAt,
+            null,
+            alert.RunId,
+            null,
+            null,
+            null,
+            alert.AgentType,
+            null,
+            null,
+            null,
+            null
+        )
+        {
+            Budget = alert.Hold,
+        };
 
     private static OpenDecision Of(EffectView effect) =>
         new(

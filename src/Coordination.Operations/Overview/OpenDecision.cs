@@ -6,9 +6,9 @@ namespace Coordination.Operations;
 /// <summary>What waits for a person's word, the most urgent first. Total: all of them; at most 200 are rows.</summary>
 internal sealed record OpenDecisions(IReadOnlyList<OpenDecision> Rows, int Total);
 
-/// <summary>A question of an agent, an effect in doubt or a ballot that was put before people.</summary>
+/// <summary>A question of an agent, an effect in doubt, a ballot that was put before people, or a budget that holds steps.</summary>
 /// <param name="Id">Another one each time that it is asked.</param>
-/// <param name="Kind"><c>question</c>, <c>effect</c> or <c>ballot</c>.</param>
+/// <param name="Kind"><c>question</c>, <c>effect</c>, <c>ballot</c> or <c>budget</c>.</param>
 /// <param name="Alike">The same for those that one answer may suit.</param>
 /// <param name="Since">Since when it waits.</param>
 /// <param name="Until">When it ends without a person.</param>
@@ -36,7 +36,11 @@ internal sealed record OpenDecision(
     QuestionView? Question,
     EffectView? Effect,
     BallotSummary? Ballot
-);
+)
+{
+    /// <summary>Of a budget: what it holds, and why.</summary>
+    public BudgetHold? Budget { get; init; }
+}
 
 /// <summary>In which order people decide, and what may be decided together. Pure.</summary>
 internal static class DecisionRules
@@ -44,6 +48,7 @@ internal static class DecisionRules
     public const string Question = "question";
     public const string Effect = "effect";
     public const string Ballot = "ballot";
+    public const string Budget = "budget";
 
     private static readonly TimeSpan Soon = TimeSpan.FromMinutes(15);
 

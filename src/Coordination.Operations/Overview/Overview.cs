@@ -45,7 +45,11 @@ public sealed record TypicalDuration(string Name, int Runs, long MedianMs, long 
 /// <param name="Effects">Effects in doubt.</param>
 /// <param name="DeadLetters">Open ones.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NavCounts(int Attention, int Stuck, int Ballots, int Questions, int Effects, int DeadLetters);
+public sealed record NavCounts(int Attention, int Stuck, int Ballots, int Questions, int Effects, int DeadLetters)
+{
+    /// <summary>Budgets that hold steps.</summary>
+    public int Budgets { get; init; }
+}
 
 /// <summary>Something that needs a person.</summary>
 /// <param name="Kind">One of <see cref="AttentionKind"/>.</param>
@@ -90,6 +94,14 @@ internal static class AttentionKind
     public const string Outbox = "outbox";
     public const string FailedRuns = "failed-runs";
     public const string Notice = "notice";
+
+    /// <summary>A budget holds steps.</summary>
+    public const string Budget = "budget";
+
+    /// <summary>Any other spend alert.</summary>
+    public const string Spend = "spend";
+
+    public static bool IsSpendAlert(string kind) => kind is Budget or Spend;
 }
 
 /// <summary>An unfinished step and what it waits for, or the oldest of several that are equal.</summary>

@@ -21,6 +21,7 @@ internal sealed class OverviewReads
     private readonly OutboxReads outbox;
     private readonly BrokerQueues broker;
     private readonly NoticeStore notices;
+    private readonly SpendReads spend;
     private readonly TimeProvider time;
     private readonly Shared<(Situation Situation, IReadOnlyList<Attention> Attention, NavCounts Nav)> situation;
     private readonly Shared<Overview> shared;
@@ -35,6 +36,7 @@ internal sealed class OverviewReads
         OutboxReads outbox,
         BrokerQueues broker,
         NoticeStore notices,
+        SpendReads spend,
         TimeProvider time
     )
     {
@@ -49,17 +51,21 @@ internal sealed class OverviewReads
             this.outbox,
             this.broker,
             this.notices,
+            this.spend,
             this.time
-        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, time);
+        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
 
     public Task<Overview> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
 
-    /// <summary>What needs a person, the most urgent first.</summary>
-    public async Task<IReadOnlyList<Attention>> AttentionAsync(CancellationToken cancellationToken) =>
-        (await situation.GetAsync(cancellationToken)).Attention;
+    /// <summary>The items to send notifications about. Unlike the page's list, it has an item for every spend alert.</summary>
+    public async Task<IReadOnlyList<Attention>> AttentionAsync(CancellationToken cancellationToken)
+    {
+        var (now, attention, _) = await situation.GetAsync(cancellationToken);
+        return [.. attention.Where(item => !AttentionKind.IsSpendAlert(item.Kind)), .. now.SpendAlerts.Select(AttentionList.Of)];
+    }
 
     public async Task<NavCounts> NavAsync(CancellationToken cancellationToken) => (await situation.GetAsync(cancellationToken)).Nav;
 
@@ -95,6 +101,7 @@ internal sealed class OverviewReads
             Versions = await VersionsAsync(cancellationToken),
             Unknown = await UnknownAsync(at.AddHours(-1), cancellationToken),
             Deaf = await notices.DeafAsync(cancellationToken),
+            SpendAlerts = await spend.AlertsAsync(cancellationToken),
         };
         var attention = AttentionList.Of(now);
         return (now, attention, AttentionList.Counts(now, attention));

@@ -23,8 +23,10 @@ internal static class Urgency
         AttentionKind.Notice,
         AttentionKind.Effect,
         AttentionKind.Stuck,
+        AttentionKind.Budget,
         AttentionKind.Ballot,
         AttentionKind.Question,
+        AttentionKind.Spend,
         AttentionKind.DeadLetters,
         AttentionKind.FailedRuns,
     ];

@@ -24,7 +24,7 @@ internal sealed record CountedEntry(
 }
 
 /// <summary>What the model calls of an attempt used.</summary>
-internal sealed record Spent(long Tokens, long CostMicroUsd);
+internal sealed record Spent(long Tokens, long CostMicroUsd, long UnknownCalls = 0);
 
 /// <summary>What an entry of a run's history adds to figures. Pure.</summary>
 internal static class Counting
@@ -63,7 +63,12 @@ internal static class Counting
     /// <summary>To those of the agent type that had the attempt.</summary>
     public static Figures OfAttempt(CountedEntry entry, Spent? spent)
     {
-        var figures = new Figures { Tokens = spent?.Tokens ?? 0, CostMicroUsd = spent?.CostMicroUsd ?? 0 };
+        var figures = new Figures
+        {
+            Tokens = spent?.Tokens ?? 0,
+            CostMicroUsd = spent?.CostMicroUsd ?? 0,
+            UnknownCalls = spent?.UnknownCalls ?? 0,
+        };
         if (entry.Event is HistoryEvents.StepCompleted or HistoryEvents.StepCompensated)
             figures.Done = 1;
         else if (entry.Event is not (HistoryEvents.StepStopped or HistoryEvents.QuestionAsked))

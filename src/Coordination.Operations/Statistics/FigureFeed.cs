@@ -144,7 +144,16 @@ internal sealed class FigureFeed(IProjectionLink link)
             var used = entry.IsAnswer ? spent.GetValueOrDefault((entry.RunId, step, entry.Attempt)) : null;
             points.Add(entry.At, agentType, Counting.OfAttempt(entry, used));
             if (used is not null)
-                points.Add(entry.At, Figures.Runs, new Figures { Tokens = used.Tokens, CostMicroUsd = used.CostMicroUsd });
+                points.Add(
+                    entry.At,
+                    Figures.Runs,
+                    new Figures
+                    {
+                        Tokens = used.Tokens,
+                        CostMicroUsd = used.CostMicroUsd,
+                        UnknownCalls = used.UnknownCalls,
+                    }
+                );
         }
     }
 
@@ -169,14 +178,14 @@ internal sealed class FigureFeed(IProjectionLink link)
                 await link.QueryAsync(
                     new Statement(
                         "SELECT run_id, step_id, attempt, CAST(sum(coalesce(input_tokens, 0) + coalesce(output_tokens, 0)) AS bigint), "
-                            + $"CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint) FROM {sql.Table("effect_journal")} "
+                            + $"CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint), count(*) - count(cost_micro_usd) FROM {sql.Table("effect_journal")} "
                             + $"WHERE {sql.AnyOf("run_id", "@runs")} AND model IS NOT NULL GROUP BY run_id, step_id, attempt",
                         ("runs", some, ColumnKind.Uuid)
                     ),
                     row =>
                         (
                             Attempt: (sql.ReadGuid(row, 0), row.GetString(1), row.GetInt32(2)),
-                            Spent: new Spent(row.GetInt64(3), row.GetInt64(4))
+                            Spent: new Spent(row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))
                         ),
                     cancellationToken
                 )

@@ -26,6 +26,7 @@ internal sealed record FigureSeries(
 /// <param name="Queue">The most steps seen waiting at once; null: nobody looked.</param>
 /// <param name="Tokens">Of model calls.</param>
 /// <param name="CostMicroUsd">Of model calls that have a price.</param>
+/// <param name="UnknownCalls">Model calls whose cost is unknown.</param>
 internal sealed record FigurePoint(
     DateTimeOffset At,
     long Started,
@@ -37,7 +38,8 @@ internal sealed record FigurePoint(
     long? WorkedP95Ms,
     int? Queue,
     long Tokens,
-    long CostMicroUsd
+    long CostMicroUsd,
+    long UnknownCalls
 )
 {
     public static FigurePoint Of(DateTimeOffset at, Figures figures) =>
@@ -52,7 +54,8 @@ internal sealed record FigurePoint(
             DurationBuckets.Percentile(figures.Worked, 95),
             figures.Queue,
             figures.Tokens,
-            figures.CostMicroUsd
+            figures.CostMicroUsd,
+            figures.UnknownCalls
         );
 }
 

@@ -38,6 +38,9 @@ internal sealed class Figures
     public long Tokens { get; set; }
     public long CostMicroUsd { get; set; }
 
+    /// <summary>Model calls whose cost is unknown.</summary>
+    public long UnknownCalls { get; set; }
+
     /// <summary>The most steps that were seen waiting at once; null: nobody looked, or none of this agent type waited.</summary>
     public int? Queue { get; set; }
 
@@ -62,6 +65,7 @@ internal sealed class Figures
             Count(Worked, bucket, times);
         Tokens += more.Tokens;
         CostMicroUsd += more.CostMicroUsd;
+        UnknownCalls += more.UnknownCalls;
         Queue = more.Queue is null ? Queue : Math.Max(Queue ?? 0, more.Queue.Value);
         return this;
     }

@@ -58,6 +58,8 @@ internal sealed partial class Projector(
     {
         var list = new RunList(link);
         var watch = new StuckWatch(link, list);
+        var costs = new CostWatch(link, list);
+        var moreCosts = false;
         if (await list.OpenAsync(cancellationToken))
             LogBegun();
         LogKept(list.State.Position, list.State.Filled);
@@ -68,10 +70,11 @@ internal sealed partial class Projector(
         {
             var clock = Stopwatch.StartNew();
             await list.FollowAsync(cancellationToken);
-            if (time.GetElapsedTime(handedAt) >= HandedEvery)
+            if (moreCosts || time.GetElapsedTime(handedAt) >= HandedEvery)
             {
                 handedAt = time.GetTimestamp();
                 await list.HandOverAsync(cancellationToken);
+                moreCosts = await costs.FollowAsync(cancellationToken);
             }
             if (!list.State.Filled)
             {

@@ -136,6 +136,9 @@ internal static class TableRights
         "ballot",
         "ballot_record",
         "ballot_rejection",
+        "budget",
+        "budget_wait",
+        "model_price",
         "monitor_answer",
         "monitor_audit",
         "monitor_count",
@@ -150,11 +153,16 @@ internal static class TableRights
         "monitor_run",
         "monitor_run_source",
         "monitor_turn",
+        "run_chain",
         "run_child",
+        "run_cost",
         "run_history",
         "run_join",
         "run_rejection",
         "run_scope",
+        "spend",
+        "spend_alert",
+        "spend_day",
         "stored_body",
         "team",
         "voter_competence",
@@ -181,7 +189,10 @@ internal static class TableRights
         "coord_v1_payloads",
         "coord_v1_plan_steps",
         "coord_v1_rejections",
+        "coord_v1_run_costs",
         "coord_v1_runs",
+        "coord_v1_spend",
+        "coord_v1_spend_alerts",
         "coord_v1_stops",
         "coord_v1_timers",
         "coord_v1_voters",
@@ -190,7 +201,21 @@ internal static class TableRights
 
     /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>
     public static IReadOnlyList<string> Functions { get; } =
-    ["confine_to_own_runs", "empty_inbox_bucket", "has_claim", "is_assigned", "read_body", "store_body"];
+    [
+        "budget_coverage",
+        "budget_left",
+        "budgets_of_claim",
+        "charge",
+        "confine_to_own_runs",
+        "cost_of_run",
+        "empty_inbox_bucket",
+        "has_claim",
+        "is_assigned",
+        "model_prices",
+        "read_body",
+        "record_spend",
+        "store_body",
+    ];
 
     /// <summary>The condition on <c>step_claim</c> that the host gave this work to this agent type and tenant.</summary>
     public const string IsAssigned = "coordination.is_assigned(run_id, step_id, attempt, compensating, agent_type, tenant)";

@@ -154,6 +154,7 @@ public sealed class RunDriver
             (saga.ParentRunId, saga.ParentStepId, saga.ParentCall) = (caller.RunId, caller.StepId, caller.Call);
             store.Below(work, submission.RunId, caller.RunId, parent);
         }
+        saga.Budgets = await store.Chains.StartAsync(submission, isChild: parent is not null, delivery);
         saga.Tenant = cause.Tenant;
         saga.WatchedBy = Watchers.And(parent?.WatchedBy, team);
         saga.BusinessScope = submission.BusinessScope;

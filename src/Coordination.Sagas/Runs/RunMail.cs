@@ -314,7 +314,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
     {
         if (command is RunAction.Dispatch step)
         {
-            var execute = Execute(run, step);
+            var execute = Execute(run, step) with { Budgeted = saga.Budgets is null ? null : true };
             return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
         }
         var undo = (RunAction.Compensate)command;

@@ -58,8 +58,33 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, time, cancellationToken);
         }
 
+        foreach (var (table, column) in SpendTables)
+        {
+            var old = $"{column} < {Before}{(table == "budget" ? " AND period IS NULL" : table == "spend" ? " AND settled" : "")}";
+            StatementParameter keep = ("keep", -(long)options.KeepEffects.TotalMilliseconds, ColumnKind.Int64);
+            while (
+                await units.ExecuteAsync(
+                    new Statement(sql.DeleteSome(sql.Table(table), old), keep, ("limit", 1_000, ColumnKind.Int64)),
+                    cancellationToken
+                ) > 0
+            )
+            {
+                await Task.Delay(Pause, time, cancellationToken);
+            }
+        }
+
         return removed;
     }
+
+    /// <summary>The ledger's tables with their age columns. The daily sums stay.</summary>
+    private static readonly (string Table, string Column)[] SpendTables =
+    [
+        ("spend", "at"),
+        ("run_chain", "at"),
+        ("run_cost", "changed_at"),
+        ("budget", "changed_at"),
+        ("spend_alert", "raised_at"),
+    ];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

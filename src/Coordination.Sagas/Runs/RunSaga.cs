@@ -72,6 +72,9 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The logins of the teams that submitted this run or an ancestor, each between two newlines; null if there are none.</summary>
     public string? WatchedBy { get; set; }
 
+    /// <summary>The ids of the run's own and inherited budgets, separated by spaces; null if there are none.</summary>
+    public string? Budgets { get; set; }
+
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
@@ -143,5 +146,8 @@ internal sealed record StepContent
             Question = step.Question,
         };
 
-    public StepState Into(StepState step) => step with { Output = Output, Answers = Answers, Question = Question };
+    // An output of null is stored as JSON null, which reads back like a missing member.
+    private JsonElement? OutputOf(StepState step) => Output ?? (step.CompletedAs is null ? null : JsonElement.Parse("null"));
+
+    public StepState Into(StepState step) => step with { Output = OutputOf(step), Answers = Answers, Question = Question };
 }

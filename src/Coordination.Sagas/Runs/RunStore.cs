@@ -8,6 +8,8 @@ namespace Coordination.Sagas.Runs;
 /// <summary>The tables beside the run's row: history, business scopes, refusals, and the agent types a plan may name.</summary>
 internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumerable<string>> localAgentTypes)
 {
+    public RunChains Chains { get; } = new(sql, options.Loops);
+
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""
         SELECT t.agent_type, c.contract, EXISTS (SELECT 1 FROM {sql.Table(

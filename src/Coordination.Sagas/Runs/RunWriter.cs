@@ -41,6 +41,8 @@ internal sealed class RunWriter(
                 mail.StopChild(work, saga, cause, child, stop.Force);
         }
         saga.Store(next);
+        foreach (var open in decision.Actions.OfType<RunAction.OpenBallot>())
+            store.Chains.Opened(work, open.Ballot.BallotId, saga);
         store.Append(work, saga.CorrelationId, cause, [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)]);
         await mail.PostAsync(work, saga, next, decision.Actions, cause, external, token);
         work.OnCommitted(() => metrics.Moved(before, next));

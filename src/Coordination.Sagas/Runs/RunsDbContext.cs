@@ -29,6 +29,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         nameof(RunSaga.ParentStepId),
         nameof(RunSaga.ParentCall),
         nameof(RunSaga.WatchedBy),
+        nameof(RunSaga.Budgets),
     ];
 
     /// <summary>Describes the saga's table as the model defines it.</summary>

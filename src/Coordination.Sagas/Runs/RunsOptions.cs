@@ -61,6 +61,9 @@ public sealed class RunsOptions
     /// <summary>How far a plan or an agent type can raise <see cref="MaxDescendants"/> for its tree. <see cref="MaxDescendants"/> to 1,000.</summary>
     public int DescendantsCeiling { get; set; } = RunLimits.MostDescendants;
 
+    /// <summary>What happens when agent types keep submitting runs to each other, paying for models without any effect or human input.</summary>
+    public LoopPolicy Loops { get; set; } = LoopPolicy.Warn;
+
     /// <summary>How many messages of runs are handled at the same time, 1 to 1,000.</summary>
     public int Concurrency { get; set; } = 64;
 
@@ -72,7 +75,7 @@ public sealed class RunsOptions
 
     /// <summary>
     /// The retention period of effects and journals, from a run's last record. It applies if teams exist, whose workers may not delete them. Otherwise the workers delete
-    /// them according to their own options. 31 days to 10 years.
+    /// them according to their own options. It is also that of paid calls and run budgets. 31 days to 10 years.
     /// </summary>
     public TimeSpan KeepEffects { get; set; } = TimeSpan.FromDays(400);
 
@@ -133,6 +136,8 @@ public sealed class RunsOptions
         Range(nameof(Concurrency), Concurrency, 1, 1_000);
         Range(nameof(KeepEnded), KeepEnded, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         Range(nameof(KeepEffects), KeepEffects, TimeSpan.FromDays(31), TimeSpan.FromDays(3_660));
+        if (!Enum.IsDefined(Loops))
+            faults.Add($"Runs:{nameof(Loops)} is {Loops}; it must be Warn or Hold.");
         return faults;
 
         void Range<T>(string name, T value, T from, T to)

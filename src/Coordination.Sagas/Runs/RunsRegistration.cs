@@ -64,6 +64,8 @@ public static class RunsRegistration
 
         builder.Services.AddSingleton<OpenDoor>();
         builder.Services.AddHostedService(services => services.GetRequiredService<OpenDoor>());
+        builder.Services.AddSingleton<SpendKeeper>();
+        builder.Services.AddHostedService(services => services.GetRequiredService<SpendKeeper>());
         builder.Services.AddSingleton<RunRetention>();
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 

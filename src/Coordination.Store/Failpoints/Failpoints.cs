@@ -81,6 +81,9 @@ public static class Failpoints
     /// <summary>A ballot is opened and committed; no voter has been asked yet.</summary>
     public const string BallotCommitted = "C5";
 
+    /// <summary>A paid call is charged to its budgets; its intent is not committed.</summary>
+    internal const string Charged = "B1";
+
     /// <summary>The intent of an effect is committed; the call has not been made.</summary>
     public const string EffectIntended = "E1";
 
@@ -127,6 +130,7 @@ public static class Failpoints
         DecisionCommitted,
         VoteCommitted,
         BallotCommitted,
+        Charged,
         EffectIntended,
         EffectMade,
         EffectRecorded,

@@ -6,12 +6,16 @@ namespace Coordination.Workers;
 /// <summary>Records how a call ended: with a result, with an error, or by a suspension inside it.</summary>
 internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
 {
-    public async Task SucceededAsync<T>(PlannedCall call, T result, CallNotes<T>? notes, TimeSpan took)
+    public async Task SucceededAsync<T>(PlannedCall call, EffectScope scope, T result, CallNotes<T>? notes, TimeSpan took)
     {
         var intent = call.Intent;
         Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
         var status = intent.Tool.VerifiedWithin is null ? EffectStatus.Succeeded : EffectStatus.Accepted;
-        await RecordAsync(call, ResultSerializer.Keep(journal.Outcome(intent, status), result, notes), took);
+        await RecordAsync(
+            call,
+            ResultSerializer.Keep(WithCost(journal.Outcome(intent, status), intent, scope, isFree: false), result, notes),
+            took
+        );
         settings.Metrics.ModelAnswered(call.Outcome!);
         if (call.Number > 1)
         {
@@ -21,6 +25,22 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
         Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoRecorded : Failpoints.EffectRecorded);
     }
+
+    /// <summary>Adds what a call has reported as spent. Otherwise a paid call costs nothing if it was refused, and a tool its declared maximum.</summary>
+    private static JournalRecord WithCost(JournalRecord outcome, EffectIntent intent, EffectScope scope, bool isFree) =>
+        scope.Spent is { } spent ? outcome with { CostMicroUsd = spent.Usd, InputTokens = spent.Tokens, OutputTokens = 0 }
+        : intent.Tool.MostCostUsd is { } most
+            ? outcome with
+            {
+                CostMicroUsd = isFree ? 0 : Money.Micro(most),
+                InputTokens = isFree ? null : 0,
+            }
+        : intent.Model is not null && isFree ? outcome with { CostMicroUsd = 0 }
+        : outcome;
+
+    /// <summary>Providers do not bill a request that they answer with an error. After a timeout or a broken connection the cost is unknown.</summary>
+    private static bool HasErrorStatus(Exception error, EffectScope scope) =>
+        scope.Status is not null || error is HttpRequestException { StatusCode: not null } || SdkErrors.StatusOf(error) is not null;
 
     private async Task RecordAsync(PlannedCall call, JournalRecord outcome, TimeSpan took)
     {
@@ -56,7 +76,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
             var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
             var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
-            await RecordAsync(call, outcome, took);
+            await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), took);
             throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
         }
 
@@ -80,7 +100,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
         await RecordAsync(
             call,
-            journal.Outcome(intent, status, verdict) with
+            WithCost(
+                journal.Outcome(intent, status, verdict),
+                intent,
+                scope,
+                verdict.Certain || (intent.Model is not null && HasErrorStatus(error, scope))
+            ) with
             {
                 RetryAt =
                     again || (status == EffectStatus.Unknown && intent.Tool.Class == EffectClass.Probed)

@@ -78,7 +78,7 @@ internal sealed class EffectCalls(
                     await ledger.SettleAsync(call.Intent, journal.Outcome(call.Intent, EffectStatus.Failed, last));
                     return false;
                 case GateVerdict.Refuse refuse:
-                    throw refuse.Failure;
+                    throw failures.Add(call.Intent.Key, refuse.Failure);
             }
         }
 
@@ -136,7 +136,7 @@ internal sealed class EffectCalls(
                 cancellationToken.ThrowIfCancellationRequested();
             }
 
-            await outcomes.SucceededAsync(planned, result, notes, settings.Time.GetElapsedTime(started));
+            await outcomes.SucceededAsync(planned, scope, result, notes, settings.Time.GetElapsedTime(started));
             return ledger.Find(intent.Key) is { Status: EffectStatus.Succeeded } made ? made : null;
         }
         catch (Exception error) when (error is not FailpointException && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
@@ -163,6 +163,8 @@ internal sealed class EffectCalls(
         {
             Args = intent.Args.Length <= MostArgs ? intent.Args : null,
             CallScopes = intent.CallScopes,
+            // Marks the intent of a paid tool for the ledger.
+            CostMicroUsd = intent.Tool.MostCostUsd is null ? null : 0,
             Detail = NestedEffects.Detail(
                 intent.Decision is { } decision ? $"allowed by ballot {decision.BallotId}: {decision.Option}" : null,
                 EffectScope.Current

@@ -87,5 +87,10 @@ internal sealed record EffectIntent
     }
 }
 
-/// <summary>The requested model, if the client names it, and the limit on its output, if the caller has set one.</summary>
-internal sealed record ModelCall(string? Name, int? MaxOutputTokens);
+/// <summary>Describes a call of a model.</summary>
+/// <param name="Name">The requested model, if the client names it.</param>
+/// <param name="Provider">The SDK's name for the provider.</param>
+/// <param name="MaxOutputTokens">The limit on the output, if the caller has set one.</param>
+/// <param name="Price">The price that the caller has passed, if any.</param>
+/// <param name="PromptBytes">Measures the prompt, which only a budget needs.</param>
+internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes);

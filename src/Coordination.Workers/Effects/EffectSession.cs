@@ -270,6 +270,9 @@ internal sealed class EffectSession
             ),
         };
 
+    /// <inheritdoc cref="SessionSettings.Spending"/>
+    public IStepBudget? Spending => settings.Spending;
+
     /// <summary>Whether the journal stores prompts.</summary>
     public bool KeepsPrompts => settings.KeepPrompts;
 

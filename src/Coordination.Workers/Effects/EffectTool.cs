@@ -64,6 +64,12 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
         init => backend = value;
     }
 
+    /// <summary>
+    /// The most that one call costs in US dollars, up to 10,000. Budgets are charged this much before the call, and it is the call's cost unless the call reports
+    /// its own with <c>context.Spent</c>.
+    /// </summary>
+    public decimal? MostCostUsd { get; init; }
+
     /// <summary>Name and major version, for example <c>refund@1</c>.</summary>
     public string Id => $"{Name}@{Major}";
 
@@ -95,6 +101,7 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
             string.IsNullOrWhiteSpace(Name) || Name.Length > 100 || Name.Any(char.IsControl) ? "Name must be 1 to 100 printable characters"
             : !Enum.IsDefined(Class) ? "Class must be one of EffectClass"
             : MostCalls is < 1 or > MostOfAll ? "MostCalls must be 1 to 100"
+            : MostCostUsd is <= 0 or > 10_000 ? "MostCostUsd must be more than 0 and at most 10,000"
             : Major < 1 ? "Major must be 1 or more"
             : string.IsNullOrWhiteSpace(Backend) || Backend.Length > 100 ? "Backend must be 1 to 100 characters"
             : OncePer is { } per && (per <= TimeSpan.Zero || per > TimeSpan.FromDays(3_660))

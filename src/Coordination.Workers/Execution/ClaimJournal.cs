@@ -19,7 +19,7 @@ internal sealed class ClaimJournal(
     TimeProvider time,
     Func<double> jitter,
     ILogger logger
-) : IEffectJournal
+) : IEffectJournal, IClaimRetries
 {
     private const string UniqueViolation = "23505";
 
@@ -248,6 +248,19 @@ internal sealed class ClaimJournal(
         return (await CertainlyAsync(() => LoadAsync(CancellationToken.None))).Any(record =>
             record.Epoch == last.Epoch && record.Kind == last.Kind && record.Key == last.Key && record.At == last.At
         );
+    }
+
+    public async Task<T> RetryAsync<T>(Func<Task<T>> call)
+    {
+        try
+        {
+            return await CertainlyAsync(call);
+        }
+        catch (GuardFailedException fenced)
+        {
+            attempt.Stop(StopCause.LeaseLost);
+            throw new OperationCanceledException("Another worker took over the claim, so this attempt must stop.", fenced, attempt.Stopped);
+        }
     }
 
     /// <summary>Retries a read until it succeeds or the claim is lost.</summary>

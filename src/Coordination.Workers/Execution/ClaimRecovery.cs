@@ -15,6 +15,7 @@ internal sealed class ClaimRecovery(
     Suspects suspects,
     EndsHere ends,
     PausedSteps held,
+    KnownBudgets budgets,
     WorkerMetrics metrics,
     WorkerOptions options,
     TimeProvider time,
@@ -48,6 +49,7 @@ internal sealed class ClaimRecovery(
             try
             {
                 await held.ReleaseAsync(cancellationToken);
+                await budgets.PollAsync(cancellationToken);
                 var available = free.Count == 0 ? [] : await claims.AvailableAsync(free, cancellationToken);
                 if (wasUnavailable)
                 {

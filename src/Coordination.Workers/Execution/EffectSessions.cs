@@ -18,6 +18,8 @@ internal sealed class EffectSessions(
     WorkerOptions options,
     KnownStops stops,
     AnsweringModels models,
+    KnownBudgets known,
+    Charges charges,
     TimeProvider time,
     Func<double> jitter,
     ILoggerFactory loggers
@@ -27,6 +29,8 @@ internal sealed class EffectSessions(
     {
         var claim = attempt.Claim;
         var logger = loggers.CreateLogger($"Coordination.Agents.{attempt.Agent.Type}");
+        var records = new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, models, time, jitter, logger);
+        var budget = new BudgetGate(claim, known, charges, records, time, jitter);
         return new EffectSession(
             new SessionSettings
             {
@@ -48,6 +52,8 @@ internal sealed class EffectSessions(
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
                 TokenBudget = claim.Envelope.Budget?.Tokens,
                 Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
+                Gates = [budget],
+                Spending = budget,
                 Budgets = budgets,
                 Times = times,
                 Metrics = metrics,
@@ -55,7 +61,7 @@ internal sealed class EffectSessions(
                 Jitter = jitter,
                 Logger = logger,
             },
-            new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, models, time, jitter, logger)
+            records
         )
         {
             // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.

@@ -38,7 +38,10 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         }
 
         // A vote belongs to no step of a run.
-        CurrentStep.Value = command is VoteCommand ? null : new StepCaller(command.RunId, command.StepId, agent.Type, envelope);
+        CurrentStep.Value =
+            command is VoteCommand
+                ? null
+                : new StepCaller(command.RunId, command.StepId, agent.Type, envelope) { CurrentEffect = () => EffectScope.Current?.Key };
         var context = new StepContext(progress)
         {
             Calls =

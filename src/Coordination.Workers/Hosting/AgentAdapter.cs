@@ -86,7 +86,11 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         }
 
         var typedInput = Read<TInput>(input, "input");
-        var typedOutput = Read<TOutput>(output, "output");
+        // The agent itself may have returned null.
+        var typedOutput =
+            output.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined && default(TOutput) is null
+                ? default!
+                : Read<TOutput>(output, "output");
         var agent = (ICompensatingAgent<TInput, TOutput>)services.GetRequiredService<TAgent>();
         await agent.CompensateAsync(typedInput, typedOutput, context, cancellationToken);
     }

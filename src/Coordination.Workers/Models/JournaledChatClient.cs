@@ -75,7 +75,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var intent = session.ModelIntent(key, to.Backend, ArgumentsOf(to, basic)) with
         {
             Cancellation = cancellationToken,
-            Model = new ModelCall(to.Model, options?.MaxOutputTokens),
+            Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, price, () => PromptSize.Of(prompt, options)),
         };
         try
         {
@@ -84,7 +84,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
                 intent,
                 async (_, token) => RecordedResponse.Write(fresh = await base.GetResponseAsync(prompt, options, token)),
                 probe: null,
-                new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!))
+                new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, to))
             );
             return (RecordedResponse.Read(answer, fresh), legacy is not null);
         }
@@ -132,15 +132,24 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         return JsonSerializer.SerializeToUtf8Bytes(args) is { Length: <= EffectCalls.MostArgs } whole ? whole : address;
     }
 
-    private JournalRecord WithUsage(JournalRecord record, ChatResponse response)
+    /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>
+    private JournalRecord WithUsage(JournalRecord record, ChatResponse response, ModelAddress to)
     {
-        var (input, output) = (response.Usage?.InputTokenCount ?? 0, response.Usage?.OutputTokenCount ?? 0);
+        record = record with { Model = Text.Bounded(response.ModelId ?? "", 100) };
+        if (response.Usage is not { } usage || usage is { InputTokenCount: null, OutputTokenCount: null })
+        {
+            return record;
+        }
+
+        // Cached tokens are counted within the input, and reasoning within the output. Anthropic reports what it writes to its cache separately.
+        var (input, output) = (usage.InputTokenCount ?? 0, usage.OutputTokenCount ?? 0);
+        var written = usage.AdditionalCounts?.GetValueOrDefault("CacheCreationInputTokens") ?? 0;
+        var known = price ?? session.Spending?.PriceOf(to.Model, to.Provider) ?? session.Spending?.PriceOf(response.ModelId, to.Provider);
         return record with
         {
-            Model = Text.Bounded(response.ModelId ?? "", 100),
             InputTokens = input,
             OutputTokens = output,
-            CostMicroUsd = price?.Of(input, response.Usage?.CachedInputTokenCount ?? 0, output),
+            CostMicroUsd = known?.Of(input, usage.CachedInputTokenCount ?? 0, output, written),
         };
     }
 }

@@ -58,6 +58,14 @@ public static class WorkerServiceCollectionExtensions
         return services.Add<TVoter>(new AgentRegistration(voter, options, typeof(TVoter), new NoAgent()));
     }
 
+    /// <summary>Sets a model's price for all agents of this process. It takes precedence over the installation's price list; a price passed with a call over both.</summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="model">The name under which agents request the model, or under which it answers. Case is ignored.</param>
+    /// <param name="price">For example <c>ModelPrice.FromUsd(input: 3, output: 15)</c>.</param>
+    /// <exception cref="ArgumentException">The name or the price is not valid.</exception>
+    public static IServiceCollection AddModelPrice(this IServiceCollection services, string model, ModelPrice price) =>
+        services.AddSingleton(new PriceInCode(BudgetArguments.PricedModel(model, price), price));
+
     /// <summary>Configures the leases, polling, shutdown and retention of this worker process.</summary>
     public static IServiceCollection ConfigureWorkers(this IServiceCollection services, Action<WorkerOptions> configure) =>
         services.Configure(configure);
@@ -124,6 +132,8 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<IRetryBudgets, RetryBudgets>();
         services.AddSingleton<CallTimes>();
         services.AddSingleton<AnsweringModels>();
+        services.AddSingleton<Charges>();
+        services.AddSingleton<KnownBudgets>();
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<EffectSessions>(provider, (Func<double>)Random.Shared.NextDouble)
         );

@@ -52,6 +52,27 @@ internal sealed class EffectScope
 
     public void Sent(HttpMethod? method) => hasWritten |= method is not null && method != HttpMethod.Get && method != HttpMethod.Head;
 
+    /// <summary>What the call has reported as spent; null if it has reported nothing.</summary>
+    public Amount? Spent
+    {
+        get
+        {
+            lock (gate)
+            {
+                return field;
+            }
+        }
+        private set;
+    }
+
+    public void AddSpent(Amount amount)
+    {
+        lock (gate)
+        {
+            Spent = (Spent ?? default).Plus(amount);
+        }
+    }
+
     public void Suspend(Exception signal)
     {
         Interlocked.CompareExchange(ref suspendedBy, signal, null);

@@ -73,6 +73,7 @@ public sealed class TestAgentContext : AgentContext
             Answers = answers,
             Decision = Decision,
             MayCall = MayCall,
+            BudgetLeft = BudgetLeft,
         };
         await next.Session.ResumeAsync(CancellationToken.None);
         return next;
@@ -111,6 +112,11 @@ public sealed class TestAgentContext : AgentContext
     /// <c>runs:more</c> in <see cref="AgentContext.Answers"/>. If it is false, the call fails with DEPTH_EXCEEDED.
     /// </summary>
     public int? MayCall { get; init; }
+
+    /// <summary>What <see cref="AgentContext.BudgetLeftAsync"/> returns; by default no limit. A test enforces no budget.</summary>
+    public BudgetLeft BudgetLeft { get; set; } = new(null, null);
+
+    private protected override Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) => Task.FromResult(BudgetLeft);
 
     /// <summary>The plans of the child runs that the agent has started, by name.</summary>
     public IReadOnlyDictionary<string, RunPlan> Called => called;

@@ -40,6 +40,8 @@ internal sealed class Continuation : IAsyncDisposable
 
     public StopClient Stops => app.Services.GetRequiredService<StopClient>();
 
+    public BudgetClient Budgets => app.Services.GetRequiredService<BudgetClient>();
+
     public EffectClient Effects => app.Services.GetRequiredService<EffectClient>();
 
     public Task MigrateAsync(CancellationToken ct) => app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);

@@ -1,4 +1,5 @@
 using Coordination.Compatibility.Tests.Names;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -74,6 +75,30 @@ public sealed class Stored_teams
         (await OwnerAsync(Claims)).ShouldBe(claims);
         await QueryAsync(database.Team("desk"), "SELECT body FROM coordination.own_question");
         await TypeAsync(database, "migrate --check");
+    }
+
+    [Theory]
+    [MemberData(nameof(Stored_work.SinceSecondRelease), MemberType = typeof(Stored_work))]
+    [Trait("req", "BKP-11")]
+    public async Task Are_held_by_a_budget_after_migrate_and_resume_when_it_is_raised(string release)
+    {
+        await using var database = await StoredPostgres.CopyAsync(StoredRelease.Named(release), Cancel);
+        await Clock.MoveAsync(database, (long)(TimeProvider.System.GetUtcNow() - database.Work.StoppedAt - Stored_work.Away).TotalSeconds);
+        await TypeAsync(database, "migrate");
+        await using var today = new Continuation(database);
+        var writers = BudgetScope.Team(database.Teams.Single(team => team.Stored.Agents.HasFlag(Part.Letters)).Name);
+        var id = (await today.Budgets.SetAsync(writers, BudgetPeriod.Month, "ann", tokens: 1, cancellationToken: Cancel)).Id;
+
+        // The writer of this run was killed between its two model calls.
+        await today.StartAsync(Cancel);
+        await UntilAsync(budget => budget.HeldSteps == 1, "the writer to be held");
+        await today.Budgets.RaiseAsync(id, "ann", tokens: 10_000_000, cancellationToken: Cancel);
+
+        (await today.EndAsync(database.Work.Runs["large-drafted"], Cancel)).ShouldBe("completed");
+        await UntilAsync(budget => budget is { SpentTokens: > 1, ReservedTokens: 0 }, "its call to be settled");
+
+        Task UntilAsync(Func<BudgetInfo, bool> holds, string what) =>
+            Eventually.Until(async () => holds((await today.Budgets.FindAsync(id, Cancel))!), TimeSpan.FromSeconds(20), what, Cancel);
     }
 
     private static async Task<IReadOnlyList<string>> QueryAsync(RestoredTeam team, string sql)

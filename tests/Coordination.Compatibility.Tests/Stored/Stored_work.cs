@@ -1,3 +1,7 @@
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>
@@ -96,6 +100,41 @@ public abstract class Stored_work
         }
         (await today.AskAsync("audit")).GetRawText().ShouldContain("ordered twice");
         await ReadAsync(database);
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    [Trait("req", "REG-08")]
+    public async Task Has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release)
+    {
+        await using var database = await LoadAsync(StoredRelease.Named(release));
+        await Clock.MoveAsync(database, (long)(TimeProvider.System.GetUtcNow() - database.Work.StoppedAt - Away).TotalSeconds);
+        await using var connection = await database.OpenAsync();
+        var journal = new ReleasedJournal(database, connection);
+        // The stored model calls have no price, and the first release's data has none at all.
+        var unpriced = await journal.CountModelCallsAsync();
+        var (top, below) = database.Work.Runs.ContainsKey("parent") ? ("parent", "child-completed") : ("completed", "completed");
+        await journal.AddModelCallAsync(database.Work.Runs[below], microUsd: 1_500, tokens: 120);
+
+        await MigrateAsync(database);
+        await using var host = Installation.Build(database.Use, Part.Services, new Bank("unused"), new Pace(notes: null));
+        await host.StartAsync(Cancel);
+        await journal.AddModelCallAsync(database.Work.Runs[top], microUsd: 250, tokens: 30);
+
+        await Eventually.Until(
+            async () => (await journal.SumAsync("coord_v1_spend")).Calls >= unpriced + 2,
+            TimeSpan.FromSeconds(20),
+            "the calls to be settled",
+            Cancel
+        );
+        (await journal.SumAsync("coord_v1_spend")).ShouldBe(new Spend(1_750, 150, unpriced + 2, unpriced, 0));
+        (await journal.SumAsync("coord_v1_spend WHERE agent_type = 'writer' AND model = 'writing-1'")).ShouldBe(
+            new Spend(0, 0, unpriced, unpriced, 0)
+        );
+        (await journal.SumAsync("coord_v1_run_costs WHERE scope = 'chain' AND cost_micro_usd = 1750")).Calls.ShouldBe(2);
+        var run = await host.Services.GetRequiredService<RunClient>().GetAsync(database.Work.Runs[top], Cancel);
+        run.ShouldNotBeNull().Cost.Total.ShouldBe(new Spend(1_750, 150, 2, 0, 0));
+        await host.StopAsync(Cancel);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using Coordination.Contracts;
+using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,7 +49,7 @@ public sealed class The_agent_of_the_readme : IDisposable
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
 
-        builder.Services.AddCoordination(c => c.UseInMemory().UseSqlite(file).AddRuns());
+        builder.Services.AddCoordination(c => c.UseInMemory().UseSqlite(file).AddRuns(o => o.Loops = LoopPolicy.Hold));
         builder.Services.AddSingleton<IChatClient>(model).AddSingleton<IBank>(bank).AddAgent<RefundAgent>("refund");
         using var host = builder.Build();
         await host.StartAsync(ct);

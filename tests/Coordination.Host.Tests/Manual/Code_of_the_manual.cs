@@ -1,6 +1,7 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using MassTransit;
 using Microsoft.AspNetCore.Builder;
@@ -75,7 +76,7 @@ internal static class Code_of_the_manual
             builder.Services.AddCoordination(c =>
                 c.UseInMemory()
                     .UseSqlite("refunds.db")
-                    .AddRuns()
+                    .AddRuns(o => o.Loops = LoopPolicy.Hold)
                     .AddConsensus(consensus =>
                     {
                         consensus.Voters.Add(new VoterProfile { Name = "refund-desk", Family = "alpha" });

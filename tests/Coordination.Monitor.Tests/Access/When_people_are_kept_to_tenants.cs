@@ -24,6 +24,8 @@ public abstract class When_people_are_kept_to_tenants
         "agents",
         "figures",
         "figures/agents",
+        "spend",
+        "budgets",
         "flow",
         "operations",
         "stops",

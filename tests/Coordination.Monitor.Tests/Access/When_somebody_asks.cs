@@ -299,6 +299,12 @@ public sealed class When_somebody_asks
                 parameters = new { delaySeconds = 1 },
                 reason = "x",
             },
+            OperationKind.BudgetRaise => new
+            {
+                kind,
+                targets = new[] { new { budget = "agent:slow/day" } },
+                parameters = new { usd = 1 },
+            },
             OperationKind.TimerCancel => new
             {
                 kind,

@@ -30,7 +30,11 @@ internal sealed class ActingHost : IAsyncDisposable
 
     public IServiceProvider Services => app.Services;
 
-    public static async Task<ActingHost> StartAsync(bool postgres = false, Action<MonitorOptions>? monitor = null)
+    public static async Task<ActingHost> StartAsync(
+        bool postgres = false,
+        Action<MonitorOptions>? monitor = null,
+        Action<IServiceCollection>? services = null
+    )
     {
         var cancellation = TestContext.Current.CancellationToken;
         var data = postgres ? null : Directory.CreateTempSubdirectory("coordination-monitor-").FullName;
@@ -64,6 +68,7 @@ internal sealed class ActingHost : IAsyncDisposable
         });
         builder.Services.AddAuthentication(ByHeader.Name).AddScheme<AuthenticationSchemeOptions, ByHeader>(ByHeader.Name, null);
         builder.Services.AddAuthorization(options => options.AddPolicy("look", policy => policy.RequireAuthenticatedUser()));
+        services?.Invoke(builder.Services);
         var built = builder.Build();
         built.UseAuthentication();
         built.UseAuthorization();

@@ -63,10 +63,12 @@ public sealed class MatterRulesTests
         MatterRules.Decide([Asks], [matter], [Told(matter, "ann", 0, 500, "waiting")], InLine("ann"), Now).Say.ShouldBeEmpty();
     }
 
-    [Fact]
-    public void What_one_should_only_know_is_said_once_to_the_first()
+    [Theory]
+    [InlineData("failed-runs", "warn")]
+    [InlineData("budget", "vote")]
+    public void A_warning_or_a_spend_alert_goes_once_to_the_first_receiver(string kind, string severity)
     {
-        var known = Asks with { Severity = "warn" };
+        var known = Asks with { Kind = kind, Severity = severity };
         var matter = Standing(known, 600);
         MatterRules.Decide([known], [matter], [], InLine("ann", "bob"), Now).Say.ShouldHaveSingleItem().Receiver.ShouldBe("ann");
         MatterRules.Decide([known], [matter], [Told(matter, "ann", 0, 500)], InLine("ann", "bob"), Now).Say.ShouldBeEmpty();

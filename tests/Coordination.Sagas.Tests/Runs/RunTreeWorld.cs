@@ -55,7 +55,8 @@ internal sealed class RunTreeWorld
     {
         for (var steps = 0; ; steps++)
         {
-            steps.ShouldBeLessThan(20_000);
+            // A tree of 16 runs that retry for a week needs over 20,000 steps.
+            steps.ShouldBeLessThan(100_000);
             if (DeliverAny())
                 continue;
             var due = runs.SelectMany(run => RunTimers.Of(run.State).Select(timer => (Run: run, timer.Key, timer.Value))).ToList();

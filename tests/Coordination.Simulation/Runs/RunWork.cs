@@ -70,6 +70,9 @@ internal sealed class RunWork
         services.AddSingleton<Answers>();
         services.AddSingleton<BodyStore>();
         services.AddSingleton<JournalStore>();
+        services.AddSingleton<Charges>();
+        services.AddSingleton<KnownBudgets>();
+        services.AddSingleton<PriceClient>();
         services.AddSingleton<JournalReader>();
         services.AddSingleton<EffectStore>();
         services.AddSingleton<IRetryBudgets, RetryBudgets>();

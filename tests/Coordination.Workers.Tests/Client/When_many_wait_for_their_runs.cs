@@ -92,6 +92,7 @@ public sealed class When_many_wait_for_their_runs
             table.Columns.Add("detail", typeof(string));
             table.Columns.Add("not_compensated", typeof(string));
             table.Columns.Add("problems", typeof(string));
+            table.Columns.Add("cost", typeof(string));
             foreach (var run in statement.Parameters[0].Value is Guid[] many ? many.Where(Over.Contains) : [])
                 table.Rows.Add("COMPLETED", null, null, null, null, DateTimeOffset.UnixEpoch, run);
             using var reader = table.CreateDataReader();

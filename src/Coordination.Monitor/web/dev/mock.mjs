@@ -7,7 +7,7 @@ import { extname, join, normalize } from 'node:path'
 import { env } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { ago, ahead, ids, makeRun, makeRuns, now, random } from './mock/data.mjs'
-import { agentFigures, figures } from './mock/figures.mjs'
+import { agentFigures, budgets, figures, spend } from './mock/figures.mjs'
 import {
   actOnStops,
   agents,
@@ -405,7 +405,7 @@ const gets = [
         })),
         fields: [
           { field: 'status', a: a.status, b: b.status },
-          { field: 'costMicroUsd', a: String(a.costMicroUsd), b: String(b.costMicroUsd) },
+          { field: 'totalCost', a: `$${(a.costMicroUsd / 1e6).toFixed(2)}`, b: `$${(b.costMicroUsd / 1e6).toFixed(2)}` },
           { field: 'tenant', a: 'acme', b: 'acme' },
         ],
       }
@@ -481,6 +481,8 @@ const gets = [
   [/^\/agents\/([^/]+)\/left$/, (_, type) => leftSteps(type)],
   [/^\/figures$/, figures],
   [/^\/figures\/agents$/, agentFigures],
+  [/^\/spend$/, spend],
+  [/^\/budgets$/, budgets],
   [/^\/stops$/, () => page(stops)],
   [/^\/flow$/, flow],
   [/^\/operations$/, () => page(operations)],

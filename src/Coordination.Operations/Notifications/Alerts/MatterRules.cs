@@ -23,7 +23,7 @@ internal sealed record Saying(Matter Matter, Attention Item, string Receiver, in
 /// <list type="number">
 /// <item>the first in line when it has needed one for a while, each next one later if it still does;</item>
 /// <item>whoever was told again after an hour, two, four, up to once a day;</item>
-/// <item>of what one should only know (severity <c>warn</c>) the first in line alone, once;</item>
+/// <item>of what one should only know (severity <c>warn</c>) and of a spend alert the first in line alone, once;</item>
 /// <item>nobody twice at a time: while a message has not arrived no other about the same matter is written.</item>
 /// </list>
 /// Pure.
@@ -78,7 +78,8 @@ internal static class MatterRules
                                         Number: NumberOf(
                                             now - matter.SeenAt,
                                             place,
-                                            needed[matter.Topic].Severity == "warn",
+                                            needed[matter.Topic].Severity == "warn"
+                                                || AttentionKind.IsSpendAlert(needed[matter.Topic].Kind),
                                             last.GetValueOrDefault((matter.Id, receiver.Name)),
                                             options,
                                             now

@@ -67,6 +67,10 @@ internal sealed partial class MatterWatch(
     private async Task LookAsync(CancellationToken cancellationToken)
     {
         var attention = await overview.AttentionAsync(cancellationToken);
+        // A budget can hold new steps under an alert that had closed. Each alert is still reported only once.
+        string[] alerts = [.. attention.Where(item => AttentionKind.IsSpendAlert(item.Kind)).Select(MatterRules.TopicOf)];
+        if (alerts.Length > 0 && await store.ReportedAsync(alerts, cancellationToken) is { Count: > 0 } reported)
+            attention = [.. attention.ExceptBy(reported, MatterRules.TopicOf, StringComparer.Ordinal)];
         var (matters, told, now) = await store.OpenAsync(cancellationToken);
         var plan = MatterRules.Decide(attention, matters, told, options.Notices, now);
         if (plan is { New: [], GoOn: [], Over: [], Say: [] })

@@ -136,6 +136,8 @@ internal static class RunCompare
             ("agents", string.Join(", ", run.Agents.Order(StringComparer.Ordinal))),
             ("tokens", run.Tokens.ToString(CultureInfo.InvariantCulture)),
             ("costMicroUsd", run.CostMicroUsd.ToString(CultureInfo.InvariantCulture)),
+            ("ownCost", (run.OwnCost ?? Workers.Spend.None).ToString()),
+            ("totalCost", (run.TotalCost ?? Workers.Spend.None).ToString()),
             (
                 "durationMs",
                 run.EndedAt is { } ended ? ((long)(ended - run.StartedAt).TotalMilliseconds).ToString(CultureInfo.InvariantCulture) : null

@@ -36,6 +36,9 @@ public sealed record RunDetail(
 
     /// <summary>Who had the run undone after its end, and why: a person, or the run that had called it. Null: nobody.</summary>
     public RunCancel? Undo { get; init; }
+
+    /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
+    public IReadOnlyList<string>? HeldBy { get; init; }
 }
 
 /// <summary>The step that asked for a run, with the name and the status of its own run. Call: the name it gave the run; null: it does not wait for it.</summary>

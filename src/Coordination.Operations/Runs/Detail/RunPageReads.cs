@@ -77,19 +77,30 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             listed?.Version ?? 0,
             asking.Contains(runId)
         );
-        return ((await list.WithWaitsAsync([summary], cancellationToken))[0], run.TraceId);
+        // Unlike the list, the page includes calls that no host has settled yet.
+        var cost = await reads.QueryAsync(
+            new Statement($"SELECT {RunCost.Sql(sql, "@run")}", ("run", runId, ColumnKind.Uuid)),
+            row => RunCost.Parse(row.Text(0)),
+            cancellationToken
+        );
+        return ((await list.WithWaitsAsync([summary.With(cost[0])], cancellationToken))[0], run.TraceId);
     }
 
-    public async Task<(long Input, long Output, long Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken) =>
+    public async Task<(long Input, long Output, Spend Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken) =>
         (
             await reads.QueryAsync(
                 new Statement(
-                    "SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint), CAST(coalesce(sum(output_tokens), 0) AS bigint), CAST(coalesce(sum(cost_micro_usd), 0) AS bigint) "
-                        + $"FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND model IS NOT NULL"
+                    "SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint), CAST(coalesce(sum(output_tokens), 0) AS bigint), CAST(coalesce(sum(cost_micro_usd), 0) AS bigint), "
+                        + $"count(*), count(*) - count(cost_micro_usd) FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND model IS NOT NULL"
                         + (file.Moment is null ? "" : " AND at <= @until"),
                     [("run", file.Run.RunId, ColumnKind.Uuid), .. Until(file)]
                 ),
-                row => (row.GetInt64(0), row.GetInt64(1), row.GetInt64(2)),
+                row =>
+                    (
+                        row.GetInt64(0),
+                        row.GetInt64(1),
+                        new Spend(row.GetInt64(2), row.GetInt64(0) + row.GetInt64(1), row.GetInt64(3), row.GetInt64(4), 0)
+                    ),
                 cancellationToken
             )
         )[0];

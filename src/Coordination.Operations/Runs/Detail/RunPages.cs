@@ -98,7 +98,7 @@ internal static class RunPages
             .Any(run => run.Last().Event == HistoryEvents.CalledNotUndone);
 
     /// <summary>The run as it was then, as far as its history says it.</summary>
-    public static RunSummary Then(RunSummary run, RunAt then, RunFile file, (long Input, long Output, long Cost) spent)
+    public static RunSummary Then(RunSummary run, RunAt then, RunFile file, (long Input, long Output, Workers.Spend Cost) spent)
     {
         var current = WaitKinds.Current(then.Steps, step => step.Status);
         return run with
@@ -118,7 +118,9 @@ internal static class RunPages
             Retries = file.History.Count(entry => entry.Event is HistoryEvents.StepRetry or HistoryEvents.CompensationRetry),
             InDoubt = file.Steps.Any(step => step.InDoubt),
             Tokens = spent.Input + spent.Output,
-            CostMicroUsd = spent.Cost,
+            CostMicroUsd = spent.Cost.MicroUsd,
+            OwnCost = spent.Cost,
+            TotalCost = null,
         };
     }
 }

@@ -72,6 +72,21 @@ internal sealed class RunTreeReads(Reads reads)
         return new ChildrenView([.. found.Select(row => row.Child)], found is [var (_, all), ..] ? all : 0);
     }
 
+    /// <summary>Lists the budgets that hold a run, or a run of the tree whose root it is.</summary>
+    public Task<IReadOnlyList<string>> HeldByAsync(Guid runId, CancellationToken cancellationToken) =>
+        reads.QueryAsync(
+            new Statement(
+                $"""
+                SELECT DISTINCT b.id FROM {sql.Table("budget_wait")} w
+                JOIN {sql.Table("budget")} b ON b.id = w.budget_id AND b.revision = w.revision AND b.mode = 'hold'
+                LEFT JOIN {sql.Table("run_child")} c ON c.run_id = w.run_id WHERE w.run_id = @run OR c.root_run_id = @run ORDER BY b.id
+                """,
+                ("run", runId, ColumnKind.Uuid)
+            ),
+            row => row.GetString(0),
+            cancellationToken
+        );
+
     /// <summary>Who had a run undone after its end, and why; null: nobody.</summary>
     public Task<RunCancel?> UndoAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.FindAsync(

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -137,6 +138,31 @@ internal sealed class ProjectionReads(IQueries link, bool postgres)
                     : new RunSums(sum.At, sum.Retries, 0, 0)
         );
     }
+
+    /// <summary>Reads the settled cost of those runs that have any.</summary>
+    public async Task<IReadOnlyDictionary<Guid, RunCost>> CostsAsync(Guid[] runs, CancellationToken cancellationToken) =>
+        (
+            await link.QueryAsync(
+                new Statement(
+                    "SELECT run_id, scope, cost_micro_usd, tokens, calls, unknown_calls, estimated_calls "
+                        + $"FROM {sql.Table("coord_v1_run_costs")} WHERE {sql.AnyOf("run_id", "@runs")} AND scope <> 'chain'",
+                    ("runs", runs, ColumnKind.Uuid)
+                ),
+                row =>
+                    (
+                        RunId: sql.ReadGuid(row, 0),
+                        IsOwn: row.GetString(1) == "own",
+                        Spend: new Spend(row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetInt64(5), row.GetInt64(6))
+                    ),
+                cancellationToken
+            )
+        )
+            .AggregateBy(
+                row => row.RunId,
+                RunCost.None,
+                (cost, row) => row.IsOwn ? cost with { Own = row.Spend } : cost with { Total = row.Spend }
+            )
+            .ToDictionary();
 
     /// <summary>How the list has these runs now: those that are not in it are missing.</summary>
     public async Task<IReadOnlyDictionary<Guid, (string Status, string? Stuck)>> ListedAsync(

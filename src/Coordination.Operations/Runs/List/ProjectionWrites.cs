@@ -1,12 +1,22 @@
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
 /// <summary>The statements that keep the list.</summary>
 internal sealed class ProjectionWrites
 {
-    private static readonly string[] Columns = [.. RunColumns.All.Split(", "), "duration_ms", "questions", "tags", "search"];
+    private static readonly string[] Columns =
+    [
+        .. RunColumns.All.Split(", "),
+        "duration_ms",
+        "questions",
+        "tags",
+        "search",
+        "total_calls",
+        "total_micro_usd",
+    ];
     private readonly SqlDialect sql;
     private readonly string upsert;
     private readonly string remove;
@@ -85,11 +95,18 @@ internal sealed class ProjectionWrites
             ("agents", JsonSerializer.Serialize(run.Agents, MonitorJson.Options), ColumnKind.Text),
             ("tokens", run.Tokens, ColumnKind.Int64),
             ("cost_micro_usd", run.CostMicroUsd, ColumnKind.Int64),
+            ("costs", run is { OwnCost: { } own, TotalCost: { } total } ? $"{Numbers(own)} {Numbers(total)}" : null, ColumnKind.Text),
+            ("total_calls", run.TotalCost?.Calls ?? 0, ColumnKind.Int64),
+            ("total_micro_usd", run.TotalCost?.MicroUsd ?? run.CostMicroUsd, ColumnKind.Int64),
             ("stuck", run.Stuck, ColumnKind.Text),
             ("version", run.Version, ColumnKind.Int64),
             ("tags", RunWords.Terms(run, source.TraceId).ToArray(), ColumnKind.Text),
             ("search", RunWords.Words(run), ColumnKind.Text)
         );
+
+    /// <summary>The form that <see cref="RunCost.Parse"/> reads.</summary>
+    private static string Numbers(Spend spend) =>
+        string.Join(' ', spend.MicroUsd, spend.Tokens, spend.Calls, spend.UnknownCalls, spend.EstimatedCalls);
 
     public SqlDialect Dialect => sql;
 }

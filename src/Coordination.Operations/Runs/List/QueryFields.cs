@@ -54,7 +54,7 @@ internal static class QueryFields
         (new("updated", "When it last changed: relative, or a date (UTC)", "updated:<-1d", null), FieldKind.Time, "updated_at"),
         (new("duration", "How long it took, or has taken so far", "duration:>30s", null), FieldKind.Duration, "duration_ms"),
         (new("retries", "The number of retries", "retries:>3", null), FieldKind.Number, "retries"),
-        (new("cost", "The cost of its model calls, in dollars", "cost:>2.50", null), FieldKind.Dollars, "cost_micro_usd"),
+        (new("cost", "Its known cost with child runs and votes, in dollars", "cost:>2.50", null), FieldKind.Dollars, "total_micro_usd"),
         (new("tokens", "Input and output tokens of its model calls", "tokens:>100k", null), FieldKind.Number, "tokens"),
         (new("indoubt", "The outcome of an effect is unknown", "indoubt:yes", Yes), FieldKind.Flag, "indoubt"),
     ];

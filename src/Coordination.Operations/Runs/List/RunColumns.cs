@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -8,13 +9,13 @@ internal static class RunColumns
 {
     public const string All =
         "run_id, tenant, name, status, reason, requester, business_scope, accepted_at, updated_at, deadline_at, ended_at, failed_step, failed_detail, "
-        + "steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version";
+        + "steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version, costs";
 
     /// <summary>Number of columns in <see cref="All"/>; what a query adds stands behind them.</summary>
-    public const int Count = 26;
+    public const int Count = 27;
 
     public static RunSummary Read(SqlDialect sql, DbDataReader row) =>
-        new(
+        new RunSummary(
             RunId: sql.ReadGuid(row, 0),
             Tenant: row.GetString(1),
             Name: row.GetString(2),
@@ -41,5 +42,5 @@ internal static class RunColumns
             Tokens: row.GetInt64(23),
             CostMicroUsd: row.GetInt64(24),
             Version: row.GetInt64(25)
-        );
+        ).With(RunCost.Parse(row.Text(26)));
 }

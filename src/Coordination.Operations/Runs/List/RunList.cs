@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -124,6 +125,7 @@ internal sealed class RunList(IProjectionLink link)
         var listed = await reads.ListedAsync(runs, cancellationToken);
         var sources = await reads.SourcesAsync(runs, cancellationToken);
         var sums = await reads.SumsAsync(runs, cancellationToken);
+        var costs = await reads.CostsAsync(runs, cancellationToken);
         var asking = await reads.AskingPeopleAsync(runs, cancellationToken);
         var counts = new Dictionary<string, long>(StringComparer.Ordinal);
         void Add(string status, int by) => counts[status] = counts.GetValueOrDefault(status) + by;
@@ -131,13 +133,15 @@ internal sealed class RunList(IProjectionLink link)
         var statements = new List<Statement>(sources.Count + 10);
         foreach (var run in sources)
         {
-            var row = RunProjection.Of(
-                run,
-                sums.GetValueOrDefault(run.RunId, RunSums.None),
-                reasons.GetValueOrDefault(run.RunId),
-                ++version,
-                asking.Contains(run.RunId)
-            );
+            var row = RunProjection
+                .Of(
+                    run,
+                    sums.GetValueOrDefault(run.RunId, RunSums.None),
+                    reasons.GetValueOrDefault(run.RunId),
+                    ++version,
+                    asking.Contains(run.RunId)
+                )
+                .With(costs.GetValueOrDefault(run.RunId, RunCost.None));
             statements.Add(writes.Put(row, run));
             Add(row.Status, 1);
             if (listed.TryGetValue(run.RunId, out var old))

@@ -16,8 +16,8 @@ internal sealed record RunSort(string Name, string Column, bool Descending, Colu
         new("updated", "updated_at", false, ColumnKind.Time),
         new("-duration", "duration_ms", true, ColumnKind.Int64),
         new("duration", "duration_ms", false, ColumnKind.Int64),
-        new("-cost", "cost_micro_usd", true, ColumnKind.Int64),
-        new("cost", "cost_micro_usd", false, ColumnKind.Int64),
+        new("-cost", "total_micro_usd", true, ColumnKind.Int64),
+        new("cost", "total_micro_usd", false, ColumnKind.Int64),
     ];
 
     public bool IsByDuration => Column == "duration_ms";

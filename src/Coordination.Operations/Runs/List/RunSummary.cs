@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Coordination.Workers;
 
 namespace Coordination.Monitor;
 
@@ -33,4 +34,13 @@ public sealed record RunSummary(
     long Tokens,
     long CostMicroUsd,
     long Version
-);
+)
+{
+    /// <summary>The cost of the run's own calls. Null if no paid call is recorded for the run or its child runs and votes.</summary>
+    public Spend? OwnCost { get; init; }
+
+    /// <summary>The cost including child runs and votes. Null if no paid call is recorded, and for an earlier moment of the run.</summary>
+    public Spend? TotalCost { get; init; }
+
+    internal RunSummary With(RunCost cost) => cost.Total.Calls == 0 ? this : this with { OwnCost = cost.Own, TotalCost = cost.Total };
+}

@@ -308,6 +308,10 @@ namespace Coordination.Sagas.Migrations.Postgres
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("accepted_at");
 
+                    b.Property<string>("Budgets")
+                        .HasColumnType("text")
+                        .HasColumnName("budgets");
+
                     b.Property<string>("BusinessScope")
                         .HasColumnType("text")
                         .HasColumnName("business_scope");

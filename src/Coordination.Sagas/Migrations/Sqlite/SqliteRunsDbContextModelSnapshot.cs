@@ -302,6 +302,10 @@ namespace Coordination.Sagas.Migrations.Sqlite
                         .HasColumnType("INTEGER")
                         .HasColumnName("accepted_at");
 
+                    b.Property<string>("Budgets")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("budgets");
+
                     b.Property<string>("BusinessScope")
                         .HasColumnType("TEXT")
                         .HasColumnName("business_scope");

@@ -64,3 +64,29 @@ export const agentFigures = url => ({
     }
   }),
 })
+
+const spent = calls => ({ microUsd: calls * 6_400, tokens: calls * 2_100, calls, unknownCalls: 0, estimatedCalls: 0, isPartial: false })
+export const spend = url => {
+  const by = url.searchParams.get('by') ?? 'agent'
+  const rows = agentTypes.map((type, place) => ({
+    key: by === 'agent' ? type : `${by}-${place + 1}`,
+    spend: spent((agentTypes.length - place) * 900),
+  }))
+  return { by, since, total: spent(rows.reduce((calls, row) => calls + row.spend.calls, 0)), rows, rest: spent(0) }
+}
+export const budgets = () => ({
+  rows: agentTypes
+    .slice(0, 2)
+    .map((type, place) => ({
+      id: `agent:${type}/day`,
+      mode: 'hold',
+      runId: null,
+      limitMicroUsd: 20_000_000,
+      limitTokens: null,
+      spentMicroUsd: 19_900_000 / (place + 1),
+      spentTokens: 0,
+      unknownCalls: 0,
+      periodEndsAt: new Date(Date.now() + 3_600_000).toISOString(),
+      heldSteps: place ? 0 : 3,
+    })),
+})

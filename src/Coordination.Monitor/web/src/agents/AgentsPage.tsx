@@ -253,7 +253,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
                       by: row => total(row)?.costMicroUsd ?? null,
                       cell: row => {
                         const own = total(row)
-                        return own?.tokens ? cost(own.costMicroUsd, own.tokens) : '–'
+                        return own && (own.tokens || own.unknownCalls) ? cost(own) : '–'
                       },
                     },
                     {

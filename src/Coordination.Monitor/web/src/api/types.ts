@@ -60,8 +60,10 @@ export interface NavCounts {
   questions: number
   effects: number
   deadLetters: number
+  /** Budgets that hold steps. */ budgets?: number
 }
-export type AttentionKind = 'ballot' | 'question' | 'effect' | 'stuck' | 'dead-letters' | 'agent' | 'outbox' | 'failed-runs' | 'notice'
+export type AttentionKind =
+  'ballot' | 'question' | 'effect' | 'stuck' | 'dead-letters' | 'agent' | 'outbox' | 'failed-runs' | 'notice' | 'budget' | 'spend'
 export interface Attention {
   kind: AttentionKind
   severity: 'bad' | 'warn' | 'vote'
@@ -103,7 +105,7 @@ export interface OpenDecisions {
 }
 export interface OpenDecision {
   /** Another one each time that it is asked. */ id: string
-  kind: 'question' | 'effect' | 'ballot'
+  kind: 'question' | 'effect' | 'ballot' | 'budget'
   /** The same for those that one answer may suit. */ alike: string
   since: Time
   until: Time | null
@@ -116,6 +118,12 @@ export interface OpenDecision {
   question: QuestionView | null
   effect: EffectView | null
   ballot: BallotSummary | null
+  budget?: BudgetHold | null
+}
+export interface BudgetHold {
+  budgetId: string
+  message: string
+  heldSteps: number
 }
 // GET /notices   who was told of what needs a person while nobody looked
 export interface NoticeList {
@@ -172,6 +180,8 @@ export interface RunSummary {
   agents: string[]
   tokens: number
   costMicroUsd: number
+  /** Null if no paid call is recorded. */ ownCost?: Spend | null
+  /** With child runs and votes. Also null for an earlier moment. */ totalCost?: Spend | null
   /** Rises with every change; a patch that is not newer is ignored. */ version: number
 }
 // GET /runs/count?q=   counts to 10,000 exactly, beyond it says so
@@ -242,6 +252,7 @@ export interface RunDetail {
   /** The step that asked for the run; null where none did. */ parent?: ParentView | null
   /** Runs that its steps have asked for. */ children?: ChildrenView | null
   /** Who had it undone after its end, and why; null where nobody did. */ undo?: RunCancel | null
+  /** The budgets that hold it or one of its child runs. */ heldBy?: string[] | null
 }
 export interface ParentView {
   runId: Guid
@@ -870,6 +881,7 @@ export interface FigurePoint {
   /** The most steps that waited at once; null: nobody looked. */ queue: number | null
   tokens: number
   costMicroUsd: number
+  /** Model calls whose cost is unknown. */ unknownCalls: number
 }
 export interface FailureCause {
   reason: string
@@ -884,6 +896,44 @@ export interface AgentFigures {
   agentType: string
   total: FigurePoint
   /** Attempts that ended, in equal parts of the span. */ trend: number[]
+}
+
+// GET /spend?by=&days=
+export interface Spend {
+  /** The known cost. */ microUsd: number
+  tokens: number
+  calls: number
+  unknownCalls: number
+  /** Calls that count with a budget's estimate. */ estimatedCalls: number
+  usd: number | null
+  isPartial: boolean
+}
+export interface SpendReport {
+  by: string
+  since: Time
+  total: Spend
+  rows: SpendRow[]
+  /** The sum of the groups that are not listed. */ rest: Spend
+}
+export interface SpendRow {
+  key: string | null
+  spend: Spend
+}
+// GET /budgets
+export interface BudgetList {
+  rows: BudgetView[]
+}
+export interface BudgetView {
+  id: string
+  mode: 'hold' | 'fail' | 'warn'
+  runId: Guid | null
+  limitMicroUsd: number | null
+  limitTokens: number | null
+  spentMicroUsd: number
+  spentTokens: number
+  unknownCalls: number
+  periodEndsAt: Time | null
+  heldSteps: number
 }
 
 // GET /stops?all=   in force, or the ended ones, too · POST /stops · POST /stops/{id}/end
@@ -959,6 +1009,7 @@ export type OperationKind =
   | 'dead-letter.retry'
   | 'dead-letter.edit'
   | 'dead-letter.discard'
+  | 'budget.raise'
 export interface OperationRequest {
   kind: OperationKind
   targets?: OperationTarget[]
@@ -975,14 +1026,16 @@ export interface OperationTarget {
   ballot?: Guid
   timer?: Guid
   letter?: number
+  budget?: string
 }
-/** `query`: of runs. `group`, `reason`, `type`, `run`: of open dead letters. */
+/** `query`: of runs. `budget`: the runs that it holds. `group`, `reason`, `type`, `run`: of open dead letters. */
 export interface OperationSelect {
   query?: string
   group?: string
   reason?: string
   type?: string
   run?: Guid
+  budget?: string
   /** From the dry run, so that what was seen is what is done. */ asOf?: Time
 }
 export interface OperationParameters {
@@ -996,6 +1049,8 @@ export interface OperationParameters {
   body?: string
   /** dead-letter.edit: retry the new version at once. */ retry?: boolean
   perSecond?: number
+  /** budget.raise: the amounts to add. */ usd?: number
+  tokens?: number
 }
 export interface Operation {
   id: Guid
@@ -1044,7 +1099,7 @@ export interface Resolved {
 }
 
 /**
- * GET /events?topics=overview,runs,run:{id},ballots,ballot:{id},dead-letters,effects,timers,operations,operation:{id},flow,agents,stops — server-sent events. `event:` is the topic,
+ * GET /events?topics=overview,runs,run:{id},ballots,ballot:{id},dead-letters,effects,timers,operations,operation:{id},flow,agents,stops,spend — server-sent events. `event:` is the topic,
  * `id:` the feed's position. `runs` carries `RunPatch`; every other topic carries `Changed`: whoever shows it reads it again. `gap`: read everything shown again.
  */
 export interface RunPatch {

@@ -5,13 +5,16 @@ import { plural } from '../ui/format'
 
 const everyMs = 10_000
 const say = (before: NavCounts, now: NavCounts): string => {
-  const more = (key: keyof NavCounts, one: string, many: string) =>
-    now[key] > before[key] ? `${now[key] - before[key]} more ${now[key] - before[key] === 1 ? one : many}` : null
+  const more = (key: keyof NavCounts, one: string, many: string) => {
+    const added = (now[key] ?? 0) - (before[key] ?? 0)
+    return added > 0 ? `${added} more ${added === 1 ? one : many}` : null
+  }
   return [
     more('stuck', 'stuck run', 'stuck runs'),
     more('ballots', 'ballot that needs a decision', 'ballots that need a decision'),
     more('questions', 'question', 'questions'),
     more('effects', 'effect in doubt', 'effects in doubt'),
+    more('budgets', 'budget that holds work', 'budgets that hold work'),
     more('deadLetters', 'dead letter', 'dead letters'),
   ]
     .concat(now.attention !== before.attention ? `${plural(now.attention, 'item needs', 'items need')} attention` : null)

@@ -13,6 +13,7 @@ import type {
   RunDetail,
   RunSummary,
   RunWaits,
+  Spend,
   StateChange,
   StepView,
   Timeline,
@@ -21,6 +22,7 @@ import { still } from '../api/queries'
 import { AgentPage } from '../agents/AgentPage'
 import { AgentsPage } from '../agents/AgentsPage'
 import { AuditTable } from '../audit/AuditTable'
+import { DecisionsPage } from '../decisions/DecisionsPage'
 import { EffectsPage } from '../effects/EffectsPage'
 import { OperationPage } from '../operations/OperationPage'
 import { OverviewPage } from '../overview/OverviewPage'
@@ -36,6 +38,7 @@ import { WaitsTab } from '../run/WaitsTab'
 import { GroupsPage } from '../deadLetters/GroupsPage'
 import { columns } from '../runs/columns'
 import { RunPeek } from '../runs/RunPeek'
+import { SpendPage } from '../spend/SpendPage'
 import { placeOf } from '../ui/named'
 
 // Written to a text there is no browser: what a store says now is what it says there.
@@ -643,7 +646,7 @@ describe('a suspended run', () => {
     const markup = html(createElement(OverviewPage), [
       ['overview', '/overview', overview],
       counted('status:running waits:person', 1),
-      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker', 3),
+      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget', 3),
     ])
     expect(textOf(markup)).toContain('1 Running 1 Awaiting input 3 Suspended')
   })
@@ -668,5 +671,61 @@ describe('an agent type', () => {
     const [list = '', page = ''] = pages('tool:mail')
     expect(list).toMatch(/data-label="Suspended"[^>]*>7</)
     expect(textOf(page)).toContain('Suspended steps 7')
+  })
+})
+describe('money', () => {
+  const spend = (microUsd: number, calls: number, unknownCalls = 0, estimatedCalls = 0) =>
+    ({ microUsd, tokens: 10, calls, unknownCalls, estimatedCalls, isPartial: unknownCalls > 0 }) as Spend
+  const page = (shown: RunDetail) => html(createElement(RunPage, { params: { id: runId } }), [[`run:${runId}`, `/runs/${runId}`, shown]])
+  const budget = 'agent:coder/day'
+
+  it('of a run is its total beside its own cost', () => {
+    const costs = { ownCost: spend(610_000, 1), totalCost: spend(4_240_000, 5, 1) }
+    expect(textOf(page(detail(costs)))).toContain('Total cost at least $4.24 Own cost $0.61')
+    expect([cell('cost', costs), cell('own-cost', costs)].map(markup => textOf(markup).trim())).toEqual(['≥ $4.24', '$0.61'])
+  })
+  it('is never $0.00 when it is unknown', () =>
+    expect(
+      [spend(0, 1, 1), spend(50_000, 1, 0, 1), spend(0, 1), null].map(sum =>
+        textOf(cell('cost', { tokens: 10, ownCost: sum, totalCost: sum })).trim(),
+      ),
+    ).toEqual(['unknown', '≈ $0.05', '$0.00', 'unknown']))
+  it('that holds a run leads from its page to the decision', () => {
+    const markup = page({ ...detail({ waitKind: 'budget', waitsFor: `a raise of budget ${budget}` }), heldBy: [budget] })
+    expect(textOf(markup)).toContain(`Held by a budget: the run waits for a raise of budget ${budget}`)
+    const held = (budgetId: string) => ({
+      id: `budget:${budgetId}:1`,
+      kind: 'budget',
+      since: time,
+      runId: null,
+      agentType: 'coder',
+      budget: { budgetId, message: `${budgetId} is used up`, heldSteps: 3 },
+    })
+    const link = linksOf(markup).find(href => href.startsWith('/decisions'))
+    const inbox = html(
+      createElement(DecisionsPage, { params: {} }),
+      [['overview', '/decisions', { rows: [held('team:a/day'), held(budget)], total: 2 }]],
+      link,
+    )
+    expect(textOf(inbox)).toMatch(/agent:coder.day is used up.*Held steps 3.*Raise budget….*Cancel held runs…/)
+  })
+  it('is broken down with a total, the unlisted rest and the budgets', () => {
+    const rows = [
+      { key: 'payments', spend: spend(3_000_000, 3) },
+      { key: null, spend: spend(0, 1, 1) },
+    ]
+    const used = { id: budget, mode: 'hold', runId: null, limitMicroUsd: 5_000_000, spentMicroUsd: 4_000_000, unknownCalls: 1 }
+    const text = textOf(
+      html(
+        createElement(SpendPage),
+        [
+          ['spend', '/spend?by=team&days=30', { by: 'team', total: spend(4_000_000, 5, 1), rows, rest: spend(1_000_000, 1) }],
+          ['spend', '/budgets', { rows: [used] }],
+        ],
+        '/spend?by=team&days=30',
+      ),
+    )
+    expect(text).toMatch(/Total at least \$4.00.*payments 3 10 \$3.00 75 % None 1 10 unknown – All others 1 10 \$1.00 25 %/)
+    expect(text).toContain('at least $4.00 of $5.00')
   })
 })

@@ -31,7 +31,7 @@ const entries: readonly Entry[] = [
         icon: 'person',
         key: 'n',
         also: 'inbox approvals',
-        pending: nav => nav.ballots + nav.questions + nav.effects,
+        pending: nav => nav.ballots + nav.questions + nav.effects + (nav.budgets ?? 0),
         byTenant: true,
       },
       { href: '/dead-letters', name: 'Dead letters', icon: 'tomb', key: 'd', pending: nav => nav.deadLetters },
@@ -47,7 +47,7 @@ const entries: readonly Entry[] = [
     ],
   },
   { name: 'Agents', icon: 'agents', tabs: [{ href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' }] },
-  { name: 'Spend', icon: 'coin', tabs: [{ href: '/spend', name: 'Spend', icon: 'coin', key: 'm', also: 'usage cost tokens' }] },
+  { name: 'Spend', icon: 'coin', tabs: [{ href: '/spend', name: 'Spend', icon: 'coin', key: 'm', also: 'usage cost tokens budgets' }] },
   {
     name: 'System',
     icon: 'ops',

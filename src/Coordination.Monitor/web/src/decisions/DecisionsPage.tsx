@@ -23,12 +23,14 @@ import { Asked, useBallot } from './Asked'
 import { Batch, useBallots } from './Batch'
 import { Choice } from './Choice'
 import css from './decisions.module.css'
+import { Held } from './Held'
 import { after, nameOf, queueOf, suitsSeveral, unsaid } from './queue'
 
 const marks: Record<OpenDecision['kind'], Mark> = {
   question: { tone: 'vote', icon: 'person', word: 'Question' },
   ballot: { tone: 'vote', icon: 'vote', word: 'Ballot' },
   effect: { tone: 'bad', icon: 'help', word: 'Effect in doubt' },
+  budget: { tone: 'warn', icon: 'coin', word: 'Budget' },
 }
 
 /** Each ballot of a batch is loaded and listed in full, so a batch stays small enough to review. */
@@ -204,14 +206,14 @@ export const DecisionsPage = (_: { params: Record<string, string | undefined> })
   const [answered, setAnswered] = useState<ReadonlySet<string>>(new Set())
   const heading = useRef<HTMLParagraphElement>(null)
   return (
-    <Page title="Decisions" note="Approvals, questions and effects in doubt that wait for a person">
+    <Page title="Decisions" note="Approvals, questions, budgets and effects in doubt that wait for a person">
       <View query={query} what="the decisions" rows={8}>
         {data => {
           const { rows, current, place, of } = queueOf(data, answered, open)
           if (!current)
             return (
               <Empty title={answered.size > 0 ? `${plural(answered.size, 'decision')} made, none is left` : 'No decisions are pending'}>
-                <p>Questions from agents, effects in doubt and escalated ballots appear here.</p>
+                <p>Questions from agents, effects in doubt, escalated ballots and budgets that hold work appear here.</p>
               </Empty>
             )
           const go = (id: string | null) => {
@@ -219,6 +221,12 @@ export const DecisionsPage = (_: { params: Record<string, string | undefined> })
             // The form that had the focus is gone: keys and screen readers go on from the next one.
             heading.current?.focus()
           }
+          const settle = (done: readonly OpenDecision[]) => {
+            const ids = new Set(done.map(one => one.id))
+            setAnswered(new Set([...answered, ...ids]))
+            if (ids.has(current.id)) go(after(rows, current.id, ids))
+          }
+          const skip = () => go(after(rows, current.id))
           return (
             <div className={css.queue}>
               <section className={css.one} aria-label="The decision">
@@ -228,18 +236,20 @@ export const DecisionsPage = (_: { params: Record<string, string | undefined> })
                     {place} of {of}
                   </strong>
                 </p>
-                <Asked decision={current} />
-                <Form
-                  key={current.id}
-                  decision={current}
-                  alike={rows.filter(row => row.alike === current.alike && row !== current)}
-                  next={() => go(after(rows, current.id))}
-                  answered={done => {
-                    const ids = new Set(done.map(one => one.id))
-                    setAnswered(new Set([...answered, ...ids]))
-                    if (ids.has(current.id)) go(after(rows, current.id, ids))
-                  }}
-                />
+                {current.budget ? (
+                  <Held decision={current} hold={current.budget} raised={() => settle([current])} next={skip} />
+                ) : (
+                  <>
+                    <Asked decision={current} />
+                    <Form
+                      key={current.id}
+                      decision={current}
+                      alike={rows.filter(row => row.alike === current.alike && row !== current)}
+                      next={skip}
+                      answered={settle}
+                    />
+                  </>
+                )}
               </section>
               <nav className={css.list} aria-label="Pending decisions">
                 <ul>

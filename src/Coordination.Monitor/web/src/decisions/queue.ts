@@ -36,6 +36,7 @@ export const nameOf = (decision: OpenDecision): string =>
   [
     decision.about,
     decision.question?.text ??
+      (decision.budget && `Budget ${decision.budget.budgetId}`) ??
       decision.ballot?.question ??
       (decision.effect ? `${decision.effect.tool} ${decision.effect.scope}`.trim() : null),
     decision.about === null ? decision.runName : null,

@@ -46,7 +46,7 @@ const Points = ({ series }: { series: FigureSeries }) => {
         },
         { key: 'queue', head: 'Queued', align: 'end', cell: point => (point.queue === null ? '–' : count(point.queue)) },
         { key: 'tokens', head: 'Tokens', align: 'end', cell: point => count(point.tokens) },
-        { key: 'cost', head: 'Cost', align: 'end', cell: point => cost(point.costMicroUsd, point.tokens) },
+        { key: 'cost', head: 'Cost', align: 'end', cell: point => cost(point) },
       ]}
     />
   )

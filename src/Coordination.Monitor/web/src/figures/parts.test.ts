@@ -14,6 +14,7 @@ const point = (more: Partial<FigurePoint>): FigurePoint => ({
   queue: null,
   tokens: 0,
   costMicroUsd: 0,
+  unknownCalls: 0,
   ...more,
 })
 const parts = (name: string) => [...runCharts, ...agentCharts].find(plan => plan.name === name)?.parts ?? []
@@ -34,4 +35,6 @@ it('draws nothing for what is not known', () => {
   expect(mostOf(parts('queue'), [point({}), point({ queue: 7 })])).toBe(7)
 })
 it('does not call tokens without a price free', () =>
-  expect(parts('cost').map(part => part.says(point({ tokens: 2_100 })))).toEqual(['–', '2.1k']))
+  expect(parts('cost').map(part => part.says(point({ tokens: 2_100 })))).toEqual(['unknown', '2.1k']))
+it('marks a sum that lacks calls without a price', () =>
+  expect(parts('cost')[0]?.says(point({ tokens: 2_100, costMicroUsd: 30_000, unknownCalls: 1 }))).toBe('≥ $0.03'))

@@ -42,20 +42,11 @@ const spent: ChartPlan = {
   title: 'Model usage',
   unit: money,
   parts: [
-    { name: 'cost', says: point => cost(point.costMicroUsd, point.tokens), top: point => point.costMicroUsd },
+    { name: 'cost', says: cost, top: point => point.costMicroUsd },
     { name: 'tokens', says: point => compact(point.tokens) },
   ],
 }
 
-export const spendCharts: readonly ChartPlan[] = [
-  { ...spent, title: 'Cost', parts: spent.parts.slice(0, 1) },
-  {
-    name: 'tokens',
-    title: 'Tokens',
-    unit: compact,
-    parts: [{ name: 'input and output', says: point => compact(point.tokens), top: point => point.tokens }],
-  },
-]
 export const runCharts: readonly ChartPlan[] = [
   {
     name: 'runs',

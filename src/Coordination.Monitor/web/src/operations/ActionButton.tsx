@@ -9,7 +9,7 @@ import { kinds } from './kinds'
 interface Props {
   intent: Intent
   /** What the server said of it; without one the role decides. */ offer?: ActionOffer
-  role?: Role
+  needs?: Role
   label?: string
   icon?: IconName
   small?: boolean
@@ -34,8 +34,8 @@ export const ActionItem = ({ intent, label }: { intent: Intent; label: string })
   </Button>
 )
 /** Says why it cannot be pressed instead of being absent. */
-export const ActionButton = ({ intent, offer, role = 'operator', label, icon, small, why, look }: Props) => {
-  const roleWhy = useRoleWhy(role)
+export const ActionButton = ({ intent, offer, needs = 'operator', label, icon, small, why, look }: Props) => {
+  const roleWhy = useRoleWhy(needs)
   const words = kinds[intent.kind]
   const reason = why ?? (offer ? (offer.enabled ? null : (offer.why ?? 'This action is not available now.')) : roleWhy)
   return (

@@ -11,6 +11,7 @@ import { count } from '../ui/format'
 import { toast } from '../ui/toast'
 import { revealedText } from '../ui/revealed'
 import { ErrorPanel, Loading } from '../ui/View'
+import { Untrusted } from '../ui/Untrusted'
 import { CommandLine } from './CommandLine'
 import { closeIntent, type Intent } from './intent'
 import { isBulk, kinds, needsReason } from './kinds'
@@ -98,6 +99,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
       {unsaid === null && preview.isPending && <Loading rows={3} label="Dry run" />}
       {preview.error && <ErrorPanel error={preview.error} retry={() => void preview.refetch()} what="the dry run" />}
       {found && <Preview preview={found} bulk={bulk} />}
+      {intent.kind === 'budget.raise' && found?.sample[0] && <Untrusted text={found.sample[0].detail} line />}
       <label className={control.field}>
         <span>Reason{needsReason(request) ? '' : ' (optional)'}</span>
         <textarea

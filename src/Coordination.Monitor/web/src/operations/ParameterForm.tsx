@@ -22,6 +22,11 @@ const delays: readonly (readonly [string, number])[] = [
   ['in 1 day', 86_400],
 ]
 
+const amounts = [
+  ['usd', 'US dollars to add'],
+  ['tokens', 'Tokens to add'],
+] as const
+
 const Choices = ({
   legend,
   options,
@@ -76,6 +81,20 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
           </select>
         </label>
       )
+    case 'budget.raise':
+      return amounts.map(([name, label]) => (
+        <label key={name} className={control.field}>
+          <span>{label}</span>
+          <input
+            className={control.input}
+            type="number"
+            min={0}
+            step="any"
+            onChange={({ target }) => change({ ...value, [name]: target.value === '' ? undefined : target.valueAsNumber })}
+            data-testid={`raise-${name}`}
+          />
+        </label>
+      ))
     case 'run.cancel':
       return (
         <label className={control.choice}>
@@ -181,4 +200,8 @@ export const missing = (intent: Intent, value: OperationParameters): string | nu
       ? 'Enter an answer first.'
       : intent.kind === 'ballot.report' && !value.right
         ? 'Choose the correct option first.'
-        : null
+        : intent.kind === 'budget.raise' && value.usd === undefined && value.tokens === undefined
+          ? 'Enter an amount in dollars or tokens first.'
+          : value.tokens !== undefined && !Number.isInteger(value.tokens)
+            ? 'Tokens must be a whole number.'
+            : null

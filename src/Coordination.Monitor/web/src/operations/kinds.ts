@@ -66,6 +66,10 @@ export const kinds: Record<OperationKind, KindWords> = {
     danger: true,
     reason: true,
   },
+  'budget.raise': {
+    verb: 'Raise budget',
+    says: 'The amount is added to the limit, and held steps resume. A periodic budget keeps the new limit.',
+  },
 }
 export const isBulk = (request: Pick<OperationRequest, 'select' | 'targets'>): boolean =>
   request.select !== undefined || (request.targets?.length ?? 0) > 1

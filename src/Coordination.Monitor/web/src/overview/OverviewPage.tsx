@@ -29,6 +29,8 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   outbox: { icon: 'flow', word: 'Outbox' },
   'failed-runs': { icon: 'cross', word: 'Failed runs' },
   notice: { icon: 'warn', word: 'Notification failed' },
+  budget: { icon: 'coin', word: 'Budget' },
+  spend: { icon: 'coin', word: 'Spend alert' },
 }
 
 const AttentionItem = ({ item }: { item: Attention }) => (
@@ -113,7 +115,7 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
 
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
 const waitingForPeople = 'status:running waits:person'
-const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker'
+const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget'
 const suspendedRuns = `status:running -waits:person ${suspensions}`
 
 interface Tile {

@@ -113,7 +113,8 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
               <Section title="Run summary" id="fields">
                 <Table
                   label="Differences of the runs"
-                  rows={data.fields}
+                  // That number cannot say that a cost is unknown; `ownCost` does.
+                  rows={data.fields.filter(row => row.field !== 'costMicroUsd')}
                   id={row => row.field}
                   tone={row => (row.a === row.b ? undefined : 'warn')}
                   columns={[

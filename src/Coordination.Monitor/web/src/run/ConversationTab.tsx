@@ -2,13 +2,13 @@ import { hasRole, still, useApi, useMe, usePages } from '../api/queries'
 import type { JournalPage, StepContents } from '../api/types'
 import { Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
-import { bytes, compact, duration, money, plural } from '../ui/format'
+import { bytes, compact, duration, plural } from '../ui/format'
 import { groupBy } from '../ui/groupBy'
 import { revealedText } from '../ui/revealed'
 import { Untrusted } from '../ui/Untrusted'
 import { useParam } from '../ui/urlState'
 import { Empty, More, View } from '../ui/View'
-import { callsOf, type StepCall } from './calls'
+import { callCost, callsOf, type StepCall } from './calls'
 import { asOf, useRun } from './context'
 import { transcriptOf, turnsOf } from './conversation'
 import css from './step.module.css'
@@ -61,7 +61,7 @@ const Transcript = ({ step, calls }: { step: string; calls: readonly StepCall[] 
                     {compact(call.tokens[0])} in · {compact(call.tokens[1])} out
                   </span>
                 )}
-                {call.tokens && <span>{call.costMicroUsd === null ? 'cost unknown' : money(call.costMicroUsd)}</span>}
+                {call.paid && <span>{callCost(call)}</span>}
                 {call.durationMs !== null && <span>{duration(call.durationMs)}</span>}
               </span>
             </div>

@@ -5,13 +5,14 @@ import { EffectTable } from '../effects/EffectTable'
 import { ResolveDialog } from '../effects/ResolveDialog'
 import { Tag } from '../ui/Chip'
 import { Id } from '../ui/Copy'
-import { compact, duration, money } from '../ui/format'
+import { compact, duration } from '../ui/format'
 import { effectMark, words } from '../ui/marks'
 import { Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, More, View } from '../ui/View'
+import { rowCost } from './calls'
 import { asOf, useRun } from './context'
 import { effectsSummary, journalWords } from './words'
 
@@ -120,7 +121,7 @@ export const EffectsTab = () => {
                           ? '–'
                           : compact((row.inputTokens ?? 0) + (row.outputTokens ?? 0)),
                     },
-                    { key: 'cost', head: 'Cost', align: 'end', cell: row => (row.costMicroUsd === null ? '–' : money(row.costMicroUsd)) },
+                    { key: 'cost', head: 'Cost', align: 'end', cell: rowCost },
                     {
                       key: 'took',
                       head: <span title="The duration of the call alone, as measured by the worker">Duration</span>,

@@ -13,12 +13,13 @@ import { Chip, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { chunk } from '../ui/chunk'
 import { CopyButton, Id } from '../ui/Copy'
-import { compact, count, cost } from '../ui/format'
+import { compact, count } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Linked } from '../ui/Linked'
 import { isSuspension, isTimed, runMark, suspensionMarks } from '../ui/marks'
 import { Facts, Page } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
+import { costFacts } from '../ui/runCost'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
@@ -29,6 +30,7 @@ import { CausesTab } from './CausesTab'
 import { asOf, RunValue, useRun } from './context'
 import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
+import { HeldBy } from './HeldBy'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
@@ -152,6 +154,9 @@ const Head = ({ detail }: { detail: RunDetail }) => {
           </span>
         </p>
       )}
+      {detail.heldBy?.map(budget => (
+        <HeldBy key={budget} budget={budget} />
+      ))}
       {detail.parent && (
         <p className={css.parent}>
           <span className="muted">{detail.parent.call === null ? 'Submitted by' : 'Parent run'}: </span>
@@ -207,7 +212,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
             run.deadlineAt !== null && run.endedAt === null && ['Deadline', <Left at={run.deadlineAt} />],
             ['Steps', `${run.stepsDone} of ${run.steps}`],
             ['Retries', count(run.retries)],
-            ['Cost', cost(detail.costMicroUsd, detail.inputTokens + detail.outputTokens)],
+            ...costFacts(run),
             [
               'Tokens',
               <span title={`${count(detail.inputTokens)} in, ${count(detail.outputTokens)} out`}>

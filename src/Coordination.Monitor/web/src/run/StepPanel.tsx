@@ -4,7 +4,7 @@ import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { CallContents, StepCalls, StepContents, TimelineBar, TimelineLane } from '../api/types'
 import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
-import { bytes, compact, duration, money } from '../ui/format'
+import { bytes, compact, duration, spendText } from '../ui/format'
 import { Icon, type IconName } from '../ui/Icon'
 import { Json } from '../ui/Json'
 import { words } from '../ui/marks'
@@ -13,7 +13,7 @@ import { revealedText } from '../ui/revealed'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { View } from '../ui/View'
-import { callsOf, callState, spentOn, type StepCall } from './calls'
+import { callCost, callsOf, callState, spentOn, type StepCall } from './calls'
 import { asOf, useRun } from './context'
 import { turnsOf } from './conversation'
 import { Took, Worked } from './Moment'
@@ -87,7 +87,7 @@ const Call = ({ call, other, contents }: { call: StepCall; other: boolean; conte
               {compact(call.tokens[0])} in · {compact(call.tokens[1])} out
             </span>
           )}
-          {call.tokens && <span title="Cost">{call.costMicroUsd === null ? 'cost unknown' : money(call.costMicroUsd)}</span>}
+          {call.paid && <span title="Cost">{callCost(call)}</span>}
           {call.durationMs !== null && <span>{call.durationMs === 0 ? '< 1 ms' : duration(call.durationMs)}</span>}
         </span>
       </div>
@@ -122,7 +122,7 @@ const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineL
             </>,
           ],
           spent !== null && ['Tokens', `${compact(spent.input)} in · ${compact(spent.output)} out`],
-          spent !== null && ['Cost', spent.costMicroUsd === null ? 'unknown' : money(spent.costMicroUsd)],
+          spent !== null && ['Cost', spendText(spent)],
         ]}
       />
       <div className={css.part}>

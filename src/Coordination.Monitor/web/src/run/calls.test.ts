@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { JournalRow } from '../api/types'
-import { callsOf, callState, spentOn } from './calls'
+import { callsOf, callState, rowCost, spentOn } from './calls'
 import { turnsOf } from './conversation'
 
 const row = (seq: number, kind: string, more: Partial<JournalRow> = {}): JournalRow => ({
@@ -60,14 +60,17 @@ describe('the calls of a step', () => {
         row(5, 'intent'),
       ]).map(call => call.kind),
     ).toEqual(['read', 'model', 'value', 'word', 'effect']))
-  it('have a price only where each model has one', () => {
+  it('count those of unknown cost apart from the sum', () => {
     const asked = { class: 'pure', model: 'm-1', inputTokens: 10, outputTokens: 2 }
     const priced = callsOf([
       row(1, 'outcome', { ...asked, key: 'A', costMicroUsd: 5 }),
       row(2, 'outcome', { ...asked, key: 'B', costMicroUsd: 7 }),
     ])
-    expect(spentOn(priced)).toEqual({ input: 20, output: 4, costMicroUsd: 12 })
-    expect(spentOn([...priced, ...callsOf([row(3, 'outcome', { ...asked, key: 'C' })])])?.costMicroUsd).toBeNull()
+    expect(spentOn(priced)).toEqual({ input: 20, output: 4, microUsd: 12, unknownCalls: 0 })
+    expect(spentOn([...priced, ...callsOf([row(3, 'outcome', { ...asked, key: 'C' })])])).toMatchObject({ microUsd: 12, unknownCalls: 1 })
+    const timedOut = row(4, 'outcome', { class: 'pure', tool: 'model@1', code: 'TIMEOUT' })
+    expect(spentOn(callsOf([timedOut]))).toMatchObject({ microUsd: 0, unknownCalls: 1 })
+    expect([timedOut, { ...timedOut, code: 'RATE_LIMITED' }, row(5, 'outcome')].map(rowCost)).toEqual(['unknown', '–', '–'])
     expect(spentOn(callsOf([row(1, 'intent')]))).toBeNull()
   })
 })

@@ -1,4 +1,5 @@
 import type { JournalRow } from '../api/types'
+import { money } from '../ui/format'
 import { effectMark } from '../ui/marks'
 
 /** One call of a tool or a model, or something else that a step wrote into the journal: the announcement and the end of a call are one. */
@@ -13,12 +14,19 @@ export interface StepCall {
   detail: string | null
   tokens: readonly [input: number, output: number] | null
   costMicroUsd: number | null
+  /** Whether the call counts toward the cost. Its amount may be unknown. */ paid: boolean
   durationMs: number | null
 }
 
 const isModel = (row: JournalRow): boolean => row.model !== null || /^model(@|$)/.test(row.tool ?? '')
 const kindOf = (row: JournalRow): StepCall['kind'] =>
   row.kind === 'signal' ? 'word' : row.kind === 'decision' ? 'value' : isModel(row) ? 'model' : row.class === 'pure' ? 'read' : 'effect'
+
+/** A model call that ends without usage may have been billed, unless the provider refused it. */
+const isPaid = (row: JournalRow): boolean =>
+  row.costMicroUsd !== null || row.inputTokens !== null || (row.kind === 'outcome' && isModel(row) && row.code !== 'RATE_LIMITED')
+export const rowCost = (row: JournalRow): string => (row.costMicroUsd !== null ? money(row.costMicroUsd) : isPaid(row) ? 'unknown' : '–')
+export const callCost = (call: StepCall): string => (call.costMicroUsd === null ? 'cost unknown' : money(call.costMicroUsd))
 
 const callOf = (row: JournalRow): StepCall => ({
   seqs: [row.seq],
@@ -31,6 +39,7 @@ const callOf = (row: JournalRow): StepCall => ({
   detail: row.detail,
   tokens: row.inputTokens === null && row.outputTokens === null ? null : [row.inputTokens ?? 0, row.outputTokens ?? 0],
   costMicroUsd: row.costMicroUsd,
+  paid: isPaid(row),
   durationMs: row.durationMs,
 })
 
@@ -53,17 +62,16 @@ export const callsOf = (rows: readonly JournalRow[]): readonly StepCall[] => {
   return calls
 }
 
-/** What the models of a step took. A price is a sum only where each call has one: unknown is not free. */
-export const spentOn = (calls: readonly StepCall[]): { input: number; output: number; costMicroUsd: number | null } | null => {
-  const asked = calls.filter(call => call.tokens !== null)
+/** Sums the paid calls of a step. The amount lacks the calls of unknown cost. */
+export const spentOn = (calls: readonly StepCall[]): { input: number; output: number; microUsd: number; unknownCalls: number } | null => {
+  const asked = calls.filter(call => call.paid)
   return asked.length === 0
     ? null
     : {
         input: asked.reduce((sum, call) => sum + (call.tokens?.[0] ?? 0), 0),
         output: asked.reduce((sum, call) => sum + (call.tokens?.[1] ?? 0), 0),
-        costMicroUsd: asked.some(call => call.costMicroUsd === null)
-          ? null
-          : asked.reduce((sum, call) => sum + (call.costMicroUsd ?? 0), 0),
+        microUsd: asked.reduce((sum, call) => sum + (call.costMicroUsd ?? 0), 0),
+        unknownCalls: asked.filter(call => call.costMicroUsd === null).length,
       }
 }
 

@@ -115,13 +115,13 @@ describe('words for a person', () => {
     expect(['constructor', '__proto__', 'stale'].map(eventWords)).toEqual(['Constructor', '  proto  ', 'Stale message ignored']))
   it('compares in the form a run’s page has', () =>
     expect([
-      comparedField('costMicroUsd'),
-      comparedValue('costMicroUsd', '1500000', false),
+      comparedField('totalCost'),
+      comparedValue('totalCost', '$1.50', false),
       comparedValue('durationMs', '2500', false),
       comparedValue('status', 'compensated', true),
       comparedValue('status', 'failed', false),
       comparedField('failedStep'),
-    ]).toEqual(['Cost', '$1.50', '2.5 s', 'Compensated', 'Failed', 'Failed step']))
+    ]).toEqual(['Total cost', '$1.50', '2.5 s', 'Compensated', 'Failed', 'Failed step']))
   it('names what is waited for without ids', () =>
     expect([waitsFor({ waitKind: 'ballot', waitsFor: 'ballot 01-2' }), waitsFor({ waitKind: 'worker', waitsFor: 'agent a' })]).toEqual([
       'the ballot',

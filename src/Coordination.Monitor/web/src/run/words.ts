@@ -1,5 +1,5 @@
 import type { BallotSummary, EffectView, RunDetail, RunEvent, TimelineBar } from '../api/types'
-import { duration, money, plural } from '../ui/format'
+import { duration, plural } from '../ui/format'
 import { plain, runMarks, stepMark, suspensionMark, words } from '../ui/marks'
 
 /** The ballot that kept the failed step from being carried out; null where its agent failed it. */
@@ -124,7 +124,8 @@ export const eventNote = ({ event, detail }: Pick<RunEvent, 'event' | 'detail'>)
 export const isUndo = (event: string): boolean => /compensat/.test(event)
 
 const compared: Record<string, readonly [name: string, show?: (value: string) => string]> = {
-  costMicroUsd: ['Cost', value => money(Number(value))],
+  ownCost: ['Own cost'],
+  totalCost: ['Total cost'],
   durationMs: ['Duration', value => duration(Number(value))],
   agentType: ['Agent'],
   dependsOn: ['Depends on'],

@@ -5,7 +5,8 @@ import { ActionButton } from '../operations/ActionButton'
 import { Button, buttonClass } from '../ui/Button'
 import { Chip, Glyph } from '../ui/Chip'
 import { Id } from '../ui/Copy'
-import { compact, cost, duration } from '../ui/format'
+import { compact, duration } from '../ui/format'
+import { costFacts } from '../ui/runCost'
 import { ballotMark, runMark, stepMark } from '../ui/marks'
 import { AgentLink } from '../ui/Linked'
 import { Facts } from '../ui/Page'
@@ -65,7 +66,7 @@ export const RunPeek = ({ id, onClose }: { id: string; onClose: () => void }) =>
                 ['Duration', <Lasted from={run.startedAt} to={run.endedAt} />],
                 ['Started', <Ago at={run.startedAt} suffix=" ago" />],
                 run.deadlineAt !== null && run.endedAt === null && ['Deadline', <Until at={run.deadlineAt} />],
-                ['Cost', cost(run.costMicroUsd, run.tokens)],
+                ...costFacts(run),
                 ['Tokens', compact(run.tokens)],
                 ['Requester', <Untrusted text={run.requester} line />],
               ]}

@@ -3,7 +3,8 @@ import { Link } from 'wouter'
 import type { RunSummary } from '../api/types'
 import { Chip } from '../ui/Chip'
 import { CopyButton } from '../ui/Copy'
-import { compact, count, cost } from '../ui/format'
+import { compact, count } from '../ui/format'
+import { costsMore, ownCost, totalCost } from '../ui/runCost'
 import { AgentLinks, Awaited } from '../ui/Linked'
 import { isSuspension, runMark } from '../ui/marks'
 import { Ago, Lasted, Until, When } from '../ui/Time'
@@ -179,16 +180,27 @@ export const columns: readonly RunColumn[] = [
     cell: run => <span title={count(run.tokens)}>{compact(run.tokens)}</span>,
   },
   {
+    key: 'own-cost',
+    name: 'Own cost',
+    hint: 'The cost without child runs and votes, in US dollars',
+    width: '76px',
+    end: true,
+    usual: true,
+    worth: 1,
+    empty: run => !costsMore(run),
+    cell: run => ownCost(run, true),
+  },
+  {
     key: 'cost',
     name: 'Cost',
-    hint: 'The cost of model calls in US dollars',
+    hint: 'The total cost with child runs and votes, in US dollars',
     width: '70px',
     end: true,
     sort: 'cost',
     usual: true,
     worth: 4,
-    empty: run => run.costMicroUsd === 0,
-    cell: run => cost(run.costMicroUsd, run.tokens),
+    empty: run => !run.totalCost && run.costMicroUsd === 0,
+    cell: run => <span title={`Total: ${totalCost(run)}. Own: ${ownCost(run)}.`}>{totalCost(run, true)}</span>,
   },
   {
     key: 'wait',

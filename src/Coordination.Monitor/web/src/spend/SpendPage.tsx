@@ -1,58 +1,115 @@
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
-import type { AgentFigureList } from '../api/types'
-import { OverTime } from '../figures/OverTime'
-import { spendCharts } from '../figures/parts'
-import { useSpan } from '../figures/spans'
-import { cost, count, percent } from '../ui/format'
+import type { SpendReport, SpendRow } from '../api/types'
+import control from '../ui/control.module.css'
+import { count, percent, spendText } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
-import { Page, Section } from '../ui/Page'
+import { Facts, Page, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
+import { Untrusted } from '../ui/Untrusted'
+import { useParam } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
+import { Budgets } from './Budgets'
 
-/** Tokens and cost of model calls, over time and by agent type. */
-export const SpendPage = () => {
-  const [span, words] = useSpan()
-  const query = useApi<AgentFigureList>('figures', `/figures/agents?span=${span}`, { keep: true })
+type Options = readonly (readonly [key: string, name: string])[]
+const axes: Options = [
+  ['agent', 'Agent type'],
+  ['model', 'Model'],
+  ['team', 'Team'],
+  ['owner', 'Owner'],
+  ['tenant', 'Tenant'],
+  ['requester', 'Requester'],
+  ['day', 'Day'],
+]
+const periods: Options = [
+  ['1', 'Today'],
+  ['7', '7 days'],
+  ['30', '30 days'],
+  ['365', '365 days'],
+]
+
+/** A choice that the address keeps. Returns its value and its buttons. */
+const useChoice = (param: string, label: string, options: Options, usual: string) => {
+  const [text, choose] = useParam(param)
+  const chosen = options.some(([key]) => key === text) ? text : usual
+  return [
+    chosen,
+    <span key={param} className={control.segments} style={{ flexWrap: 'wrap' }} role="group" aria-label={label}>
+      {options.map(([key, name]) => (
+        <button key={key} type="button" aria-pressed={chosen === key} onClick={() => choose(key === usual ? null : key)}>
+          {name}
+        </button>
+      ))}
+    </span>,
+  ] as const
+}
+
+const Breakdown = ({ report: { by, total, rows, rest } }: { report: SpendReport }) => {
+  const others: SpendRow = { key: null, spend: rest }
   return (
-    <Page
-      title="Spend"
-      note="Calls of a model without a configured price add tokens but no cost."
-      actions={<Link href="/runs?sort=-cost">Runs with the highest cost</Link>}
-    >
-      <OverTime charts={spendCharts} />
-      <Section title="Usage by agent type" id="usage" note={words}>
-        <View query={query} what="the usage">
-          {data => {
-            const rows = data.rows
-              .filter(row => row.total.tokens > 0 || row.total.costMicroUsd > 0)
-              .toSorted((a, b) => b.total.costMicroUsd - a.total.costMicroUsd || b.total.tokens - a.total.tokens)
-            const total = rows.reduce((sum, row) => sum + row.total.costMicroUsd, 0)
-            return rows.length === 0 ? (
-              <Empty icon="coin" title={`No agent used a model in ${words}`} />
-            ) : (
-              <Table
-                label="Usage by agent type"
-                dense
-                rows={rows}
-                id={row => row.agentType}
-                columns={[
-                  { key: 'type', head: 'Agent type', wide: true, cell: row => <AgentLink type={row.agentType} /> },
-                  { key: 'tokens', head: 'Tokens', align: 'end', cell: row => count(row.total.tokens) },
-                  { key: 'cost', head: 'Cost', align: 'end', cell: row => cost(row.total.costMicroUsd, row.total.tokens) },
-                  {
-                    key: 'share',
-                    head: 'Share of cost',
-                    align: 'end',
-                    nowrap: true,
-                    cell: row => (row.total.costMicroUsd > 0 ? percent(row.total.costMicroUsd / total) : '–'),
-                  },
-                ]}
-              />
-            )
-          }}
-        </View>
+    <div className="stack">
+      <Facts
+        items={[
+          ['Total', <strong>{spendText(total)}</strong>],
+          ['Tokens', count(total.tokens)],
+          ['Calls', count(total.calls)],
+          total.unknownCalls > 0 && ['Calls of unknown cost', count(total.unknownCalls)],
+          total.estimatedCalls > 0 && ['Estimated calls', count(total.estimatedCalls)],
+        ]}
+      />
+      <Table
+        label="Cost breakdown"
+        dense
+        rows={rest.calls > 0 ? [...rows, others] : rows}
+        id={row => (row === others ? 'others' : JSON.stringify(row.key))}
+        columns={[
+          {
+            key: 'group',
+            head: axes.find(([key]) => key === by)?.[1] ?? 'Group',
+            wide: true,
+            cell: row =>
+              row.key === null ? (
+                <span className="muted">{row === others ? 'All others' : 'None'}</span>
+              ) : by === 'agent' ? (
+                <AgentLink type={row.key} />
+              ) : (
+                <Untrusted text={row.key} line />
+              ),
+          },
+          { key: 'calls', head: 'Calls', align: 'end', cell: row => count(row.spend.calls) },
+          { key: 'tokens', head: 'Tokens', align: 'end', cell: row => count(row.spend.tokens) },
+          { key: 'cost', head: 'Cost', align: 'end', nowrap: true, cell: row => spendText(row.spend) },
+          {
+            key: 'share',
+            head: total.isPartial ? 'Share of known cost' : 'Share of cost',
+            align: 'end',
+            nowrap: true,
+            cell: row => (row.spend.microUsd > 0 ? percent(row.spend.microUsd / total.microUsd) : '–'),
+          },
+        ]}
+      />
+    </div>
+  )
+}
+
+/** The cost of all paid calls along one axis, and the budgets. */
+export const SpendPage = () => {
+  const [by, axisChoice] = useChoice('by', 'Group by', axes, 'agent')
+  const [days, periodChoice] = useChoice('days', 'Period', periods, '7')
+  const query = useApi<SpendReport>('spend', `/spend?by=${by}&days=${days}`, { keep: true })
+  return (
+    <Page title="Spend" note="Model calls, votes and paid tools" actions={<Link href="/runs?sort=-cost">Runs with the highest cost</Link>}>
+      <Section title="Cost" id="usage" note="by UTC day" actions={periodChoice}>
+        <div className="stack">
+          <div className="row">{axisChoice}</div>
+          <View query={query} what="the cost">
+            {report =>
+              report.total.calls === 0 ? <Empty icon="coin" title="Nothing was spent in this period" /> : <Breakdown report={report} />
+            }
+          </View>
+        </div>
       </Section>
+      <Budgets />
     </Page>
   )
 }

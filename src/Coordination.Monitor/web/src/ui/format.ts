@@ -10,8 +10,18 @@ export const money = (microUsd: number): string => {
   const usd = microUsd / 1_000_000
   return `$${usd !== 0 && Math.abs(usd) < 0.01 ? usd.toFixed(4) : usd.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })}`
 }
-/** What models cost. Tokens without a price are not free. */
-export const cost = (microUsd: number, tokens: number): string => (microUsd === 0 && tokens > 0 ? '–' : money(microUsd))
+/** Formats a sum of calls as the server does. An unknown cost is never `$0.00`, and a partial or estimated sum says so. */
+export const spendText = (sum: { microUsd: number; unknownCalls: number; estimatedCalls?: number }, short = false): string =>
+  sum.unknownCalls > 0
+    ? sum.microUsd === 0
+      ? 'unknown'
+      : `${short ? '≥' : 'at least'} ${money(sum.microUsd)}`
+    : sum.estimatedCalls
+      ? `${short ? '≈' : 'about'} ${money(sum.microUsd)}`
+      : money(sum.microUsd)
+/** The cost of a metrics point, or of a run whose calls are not settled yet. Tokens without a cost count as unknown. */
+export const cost = (of: { costMicroUsd: number; tokens: number; unknownCalls?: number }): string =>
+  spendText({ microUsd: of.costMicroUsd, unknownCalls: of.unknownCalls || (of.costMicroUsd === 0 ? of.tokens : 0) }, true)
 export const percent = (share: number): string => `${Math.round(share * 100)} %`
 export const decimal = (value: number): string => value.toFixed(2)
 /** So many a minute: `0`, `0.4`, `54.6`, `120`. */

@@ -1,0 +1,242 @@
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+/// <summary>Sets, raises and lists budgets. It needs an operator's login, not a team's. Register it with <c>services.AddRunClient()</c>.</summary>
+public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
+{
+    private const int MostListed = 1_000;
+
+    /// <summary>An agent that starts together with the caller announces itself a moment later.</summary>
+    private static readonly TimeSpan UntilAnnounced = TimeSpan.FromSeconds(3);
+
+    private readonly SqlDialect sql = units.Dialect;
+    private readonly BudgetTable table = new(units.Dialect);
+
+    /// <summary>
+    /// Creates or replaces the budget of an agent type or a team for one kind of period. What the current period has cost so far counts. Workers apply it within
+    /// two seconds.
+    /// </summary>
+    /// <param name="scope">Whose calls it covers.</param>
+    /// <param name="period">How often it starts again.</param>
+    /// <param name="by">Who sets it, 1 to 200 characters.</param>
+    /// <param name="usd">The limit in US dollars.</param>
+    /// <param name="tokens">The limit in tokens.</param>
+    /// <param name="mode">What happens at the limit.</param>
+    /// <param name="strict">Charges the most that a call can cost instead of an estimate.</param>
+    /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <exception cref="ArgumentException">An argument is out of range, or the agent type or team is unknown.</exception>
+    public async Task<BudgetInfo> SetAsync(
+        BudgetScope scope,
+        BudgetPeriod period,
+        string by,
+        decimal? usd = null,
+        long? tokens = null,
+        BudgetMode mode = BudgetMode.Hold,
+        bool strict = false,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(scope);
+        var limit = BudgetArguments.Amounts(usd, tokens);
+        if (!Enum.IsDefined(period) || !Enum.IsDefined(mode))
+        {
+            throw new ArgumentException("The period must be Hour, Day or Month, and the mode Hold, Fail or Warn.", nameof(period));
+        }
+
+        var fresh = new BudgetRow
+        {
+            Id = $"{scope.Kind}:{scope.Name}/{EnumNames.Of(period)}",
+            Mode = mode,
+            Period = period,
+            ChangedBy = BudgetArguments.Person(by),
+        };
+        var types = await AgentTypesAsync(scope, cancellationToken);
+        await using var work = units.Create(alone: true);
+        await table.LockLedgerAsync(work, cancellationToken);
+        var (now, found) = await table.LockAsync(work, [fresh.Id], cancellationToken);
+        // A budget that was removed and is set again must not repeat a revision, to which an alert or a held step may still refer.
+        var budget = found is [var known]
+            ? known
+            : await WithUseAsync(work, fresh.At(now) with { Revision = now.ToUnixTimeMilliseconds() }, types, cancellationToken);
+        work.Execute(
+            table.Write(
+                budget with
+                {
+                    Mode = mode,
+                    IsStrict = strict,
+                    LimitUsd = limit.Usd,
+                    LimitTokens = limit.Tokens,
+                    ChangedBy = by,
+                    Revision = budget.Revision + 1,
+                }
+            )
+        );
+        await work.CommitAsync(cancellationToken);
+        return (await FindAsync(fresh.Id, cancellationToken))!;
+    }
+
+    /// <summary>Adds to a budget's limit, or to what it has spent if that is more. Its held steps resume. A periodic budget keeps the new limit.</summary>
+    /// <param name="id">The budget's <see cref="BudgetInfo.Id"/>.</param>
+    /// <param name="by">Who raises it, 1 to 200 characters.</param>
+    /// <param name="usd">US dollars to add.</param>
+    /// <param name="tokens">Tokens to add.</param>
+    /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <exception cref="ArgumentException">An argument is out of range, or there is no such budget.</exception>
+    public async Task<BudgetInfo> RaiseAsync(
+        string id,
+        string by,
+        decimal? usd = null,
+        long? tokens = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await using var work = units.Create(alone: true);
+        await RaiseAsync(work, id, by, usd, tokens, cancellationToken);
+        await work.CommitAsync(cancellationToken);
+        return (await FindAsync(id, cancellationToken))!;
+    }
+
+    /// <summary>Adds the raise to the caller's transaction.</summary>
+    internal async Task RaiseAsync(IUnitOfWork work, string id, string by, decimal? usd, long? tokens, CancellationToken cancellationToken)
+    {
+        var more = BudgetArguments.Amounts(usd, tokens);
+        var budget = (await table.LockAsync(work, [id], cancellationToken)).Budgets is [var found]
+            ? found
+            : throw new ArgumentException(
+                $"There is no budget '{Text.Bounded(id ?? "", 100)}'. `coordination budgets list` shows the ids.",
+                nameof(id)
+            );
+        var raised = budget.RaiseFault(more.Usd, more.Tokens) is { } fault
+            ? throw new ArgumentException(fault, budget.LimitUsd is null ? nameof(usd) : nameof(tokens))
+            : budget.Raised(more.Usd, more.Tokens);
+        BudgetArguments.Amounts(Money.Usd(raised.LimitUsd), raised.LimitTokens);
+        work.Execute(table.Write(raised with { ChangedBy = BudgetArguments.Person(by) }));
+    }
+
+    /// <summary>Removes a budget, so that its held steps resume without it. Returns false if there is none.</summary>
+    public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default) =>
+        await units.ExecuteAsync(
+            new Statement($"DELETE FROM {sql.Table("budget")} WHERE id = @id", ("id", id, ColumnKind.Text)),
+            cancellationToken
+        ) > 0;
+
+    /// <summary>Returns a budget, or null if there is none.</summary>
+    public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default) =>
+        await ReadAsync("id = @id", ("id", id, ColumnKind.Text), cancellationToken) is [var budget] ? budget : null;
+
+    /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs that were used within a day.</summary>
+    public Task<IReadOnlyList<BudgetInfo>> ListAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync(
+            $"""
+            id IN (SELECT budget_id FROM {sql.Table("budget_wait")} UNION SELECT id FROM {sql.Table("budget")} WHERE period IS NOT NULL
+              UNION SELECT id FROM {sql.Table("budget")} WHERE changed_at > (SELECT {sql.NowPlus("@day")}))
+            """,
+            ("day", -(long)TimeSpan.FromDays(1).TotalMilliseconds, ColumnKind.Int64),
+            cancellationToken
+        );
+
+    /// <summary>Lists the runs to cancel in order to give up the work that a budget holds: the held runs, and the unfinished roots of their trees.</summary>
+    public Task<IReadOnlyList<Guid>> HeldRunsAsync(string id, CancellationToken cancellationToken = default) =>
+        units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT run_id FROM {sql.Table("run")} WHERE ended_at IS NULL AND run_id IN (
+                  SELECT run_id FROM {sql.Table("budget_wait")} WHERE budget_id = @id
+                  UNION SELECT c.root_run_id FROM {sql.Table("budget_wait")} w JOIN {sql.Table(
+                    "run_child"
+                )} c ON c.run_id = w.run_id WHERE w.budget_id = @id)
+                ORDER BY accepted_at
+                """,
+                ("id", id, ColumnKind.Text)
+            ),
+            row => sql.ReadGuid(row, 0),
+            cancellationToken
+        );
+
+    private Task<IReadOnlyList<BudgetInfo>> ReadAsync(string condition, StatementParameter value, CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT {BudgetTable.Columns}, {sql.Now}, (SELECT count(*) FROM {sql.Table(
+                    "budget_wait"
+                )} w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
+                FROM {sql.Table("budget")} b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MostListed}
+                """,
+                value
+            ),
+            row => Info(table.Read(row).At(sql.ReadTime(row, 15)), (int)row.GetInt64(16)),
+            cancellationToken
+        );
+
+    private static BudgetInfo Info(BudgetRow budget, int held) =>
+        new()
+        {
+            Id = budget.Id,
+            Mode = budget.Mode,
+            Strict = budget.IsStrict,
+            LimitUsd = Money.Usd(budget.LimitUsd),
+            LimitTokens = budget.LimitTokens,
+            SpentUsd = Money.Usd(budget.Spent.Usd),
+            SpentTokens = budget.Spent.Tokens,
+            UnknownCalls = budget.UnknownCalls,
+            ReservedUsd = Money.Usd(budget.Reserved.Usd),
+            ReservedTokens = budget.Reserved.Tokens,
+            PeriodEndsAt = budget.PeriodEnd,
+            HeldSteps = held,
+            ChangedBy = budget.ChangedBy,
+        };
+
+    private async Task<BudgetRow> WithUseAsync(IUnitOfWork work, BudgetRow budget, string[] types, CancellationToken cancellationToken) =>
+        (
+            await work.QueryAsync(
+                new Statement(
+                    $"""
+                    SELECT CAST(coalesce(sum(coalesce(usd, charged_usd)), 0) AS bigint), CAST(coalesce(sum(coalesce(tokens, charged_tokens)), 0) AS bigint),
+                      count(*) - count(coalesce(usd, charged_usd))
+                    FROM {sql.Table("spend")} WHERE settled AND at >= @start AND at < @end AND {sql.AnyOf("agent_type", "@types")}
+                    """,
+                    ("start", budget.PeriodStart, ColumnKind.Time),
+                    ("end", budget.PeriodEnd, ColumnKind.Time),
+                    ("types", types, ColumnKind.Text)
+                ),
+                row => budget with { Spent = new(row.GetInt64(0), row.GetInt64(1)), UnknownCalls = row.GetInt64(2) },
+                cancellationToken
+            )
+        )[0];
+
+    /// <summary>Returns the agent types in the scope. A misspelt name would limit nothing, so it is refused.</summary>
+    private async Task<string[]> AgentTypesAsync(BudgetScope scope, CancellationToken cancellationToken)
+    {
+        var teams = await new TeamStore(units).ListAsync(cancellationToken);
+        if (scope.Kind == "team")
+        {
+            return
+            [
+                .. (teams.FirstOrDefault(team => team.Name == scope.Name) ?? throw Unknown("team", teams.Select(team => team.Name))).Types,
+            ];
+        }
+
+        for (var started = time.GetTimestamp(); ; await Task.Delay(UntilAnnounced / 15, time, cancellationToken))
+        {
+            var announced = await units.QueryAsync(
+                new Statement($"SELECT agent_type FROM {sql.Table("agent_type")}"),
+                row => row.GetString(0),
+                cancellationToken
+            );
+            var known = announced.Concat(teams.SelectMany(team => team.Types)).ToList();
+            if (known.Contains(scope.Name, StringComparer.Ordinal))
+            {
+                return [scope.Name];
+            }
+
+            if (time.GetElapsedTime(started) >= UntilAnnounced)
+            {
+                throw Unknown("agent type", known);
+            }
+        }
+
+        ArgumentException Unknown(string what, IEnumerable<string> names) =>
+            new($"There is no {what} '{Text.Bounded(scope.Name ?? "", 100)}'{Nearest.Hint(scope.Name, names)}.", nameof(scope));
+    }
+}

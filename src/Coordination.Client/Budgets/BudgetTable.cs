@@ -1,0 +1,91 @@
+using System.Data.Common;
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>The table <c>budget</c>. Every writer locks its rows in the order of their ids.</summary>
+internal sealed class BudgetTable(SqlDialect sql)
+{
+    public const string Columns =
+        "id, period, period_start, period_end, mode, is_strict, limit_usd, limit_tokens, spent_usd, spent_tokens, reserved_usd, reserved_tokens, "
+        + "unknown_calls, revision, changed_by";
+
+    private const long LedgerLock = 0x42_55_44_47_45_54;
+
+    private readonly string table = sql.Table("budget");
+
+    /// <summary>Waits until no other transaction settles calls or creates a budget, so that a new budget counts each call exactly once.</summary>
+    public async Task LockLedgerAsync(IUnitOfWork work, CancellationToken cancellationToken)
+    {
+        if (sql.OneAtATime(LedgerLock) is { } turn)
+        {
+            await work.QueryAsync(turn, _ => 1, cancellationToken);
+        }
+    }
+
+    /// <summary>Locks those of the budgets that exist, and returns them in their current period, with the database clock after the locks.</summary>
+    public async Task<(DateTimeOffset Now, List<BudgetRow> Budgets)> LockAsync(
+        IUnitOfWork work,
+        IEnumerable<string> ids,
+        CancellationToken cancellationToken,
+        bool skipLocked = false
+    )
+    {
+        var rows = await work.QueryAsync(
+            new Statement(
+                $"SELECT {Columns} FROM {table} WHERE {sql.AnyOf("id", "@ids")} ORDER BY id {(skipLocked ? sql.ForUpdateSkipLocked : sql.ForUpdate)}",
+                ("ids", ids.Distinct(StringComparer.Ordinal).ToArray(), ColumnKind.Text)
+            ),
+            Read,
+            cancellationToken
+        );
+        var now = (await work.QueryAsync(new Statement($"SELECT {sql.Now}"), row => sql.ReadTime(row, 0), cancellationToken))[0];
+        return (now, [.. rows.Select(row => row.At(now))]);
+    }
+
+    /// <summary>Builds the statement that stores a budget. Without <paramref name="replace"/>, it leaves an existing one unchanged.</summary>
+    public Statement Write(BudgetRow budget, bool replace = true) =>
+        new(
+            $"""
+            INSERT INTO {table} ({Columns}, changed_at)
+            VALUES (@id, @period, @start, @end, @mode, @strict, @usd, @tokens, @spent_usd, @spent_tokens, @reserved_usd, @reserved_tokens, @unknown, @revision, @by, {sql.Now})
+            ON CONFLICT (id) DO {(replace ? Replace : "NOTHING")}
+            """,
+            ("id", budget.Id, ColumnKind.Text),
+            ("period", budget.Period is { } period ? EnumNames.Of(period) : null, ColumnKind.Text),
+            ("start", budget.PeriodStart, ColumnKind.Time),
+            ("end", budget.PeriodEnd, ColumnKind.Time),
+            ("mode", EnumNames.Of(budget.Mode), ColumnKind.Text),
+            ("strict", budget.IsStrict, ColumnKind.Bool),
+            ("usd", budget.LimitUsd, ColumnKind.Int64),
+            ("tokens", budget.LimitTokens, ColumnKind.Int64),
+            ("spent_usd", budget.Spent.Usd, ColumnKind.Int64),
+            ("spent_tokens", budget.Spent.Tokens, ColumnKind.Int64),
+            ("reserved_usd", budget.Reserved.Usd, ColumnKind.Int64),
+            ("reserved_tokens", budget.Reserved.Tokens, ColumnKind.Int64),
+            ("unknown", budget.UnknownCalls, ColumnKind.Int64),
+            ("revision", budget.Revision, ColumnKind.Int64),
+            ("by", budget.ChangedBy, ColumnKind.Text)
+        );
+
+    private static readonly string Replace =
+        "UPDATE SET " + string.Join(", ", $"{Columns}, changed_at".Split(", ").Skip(1).Select(column => $"{column} = excluded.{column}"));
+
+    public BudgetRow Read(DbDataReader row) =>
+        new()
+        {
+            Id = row.GetString(0),
+            Period = row.IsDBNull(1) ? null : Enum.Parse<BudgetPeriod>(row.GetString(1), ignoreCase: true),
+            PeriodStart = row.IsDBNull(2) ? null : sql.ReadTime(row, 2),
+            PeriodEnd = row.IsDBNull(3) ? null : sql.ReadTime(row, 3),
+            Mode = Enum.Parse<BudgetMode>(row.GetString(4), ignoreCase: true),
+            IsStrict = row.GetBoolean(5),
+            LimitUsd = row.IsDBNull(6) ? null : row.GetInt64(6),
+            LimitTokens = row.IsDBNull(7) ? null : row.GetInt64(7),
+            Spent = new(row.GetInt64(8), row.GetInt64(9)),
+            Reserved = new(row.GetInt64(10), row.GetInt64(11)),
+            UnknownCalls = row.GetInt64(12),
+            Revision = row.GetInt64(13),
+            ChangedBy = row.GetString(14),
+        };
+}

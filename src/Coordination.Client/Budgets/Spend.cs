@@ -1,0 +1,65 @@
+using System.Globalization;
+
+namespace Coordination.Workers;
+
+/// <summary>A sum over paid calls.</summary>
+/// <param name="MicroUsd">The known cost in millionths of a US dollar. It lacks the <paramref name="UnknownCalls"/>.</param>
+/// <param name="Tokens">Input and output tokens together.</param>
+/// <param name="Calls">The number of calls.</param>
+/// <param name="UnknownCalls">Calls whose cost is unknown, because their model has no price or their usage was not reported.</param>
+/// <param name="EstimatedCalls">Calls that count with the estimate that a budget was charged, because their usage is unknown.</param>
+public sealed record Spend(long MicroUsd, long Tokens, long Calls, long UnknownCalls, long EstimatedCalls)
+{
+    /// <summary>The sum of no calls.</summary>
+    public static Spend None { get; } = new(0, 0, 0, 0, 0);
+
+    /// <summary>The known cost in US dollars; null if the cost of no call is known.</summary>
+    public decimal? Usd => Calls > 0 && UnknownCalls == Calls ? null : Money.Usd(MicroUsd);
+
+    /// <summary>Whether the real cost is higher by an unknown amount.</summary>
+    public bool IsPartial => UnknownCalls > 0;
+
+    /// <summary>For example <c>$1.20</c>, <c>about $1.20</c>, <c>at least $1.20</c> or <c>unknown</c>.</summary>
+    public override string ToString() =>
+        Usd is not { } usd || (usd == 0 && IsPartial) ? "unknown"
+        : IsPartial ? $"at least {Money.Format(usd)}"
+        : EstimatedCalls > 0 ? $"about {Money.Format(usd)}"
+        : Money.Format(usd);
+
+    internal Spend Plus(Spend other) =>
+        new(
+            MicroUsd + other.MicroUsd,
+            Tokens + other.Tokens,
+            Calls + other.Calls,
+            UnknownCalls + other.UnknownCalls,
+            EstimatedCalls + other.EstimatedCalls
+        );
+}
+
+/// <summary>What a run has cost so far.</summary>
+/// <param name="Own">The calls of its own steps and their compensations.</param>
+/// <param name="Total">Those, and the calls of its child runs and of the votes on its steps. Detached runs count by themselves.</param>
+public sealed record RunCost(Spend Own, Spend Total)
+{
+    /// <summary>The cost of a run that has made no paid call.</summary>
+    public static RunCost None { get; } = new(Spend.None, Spend.None);
+
+    /// <summary>Returns an SQL expression for the current cost of a run, including unsettled calls. <see cref="Parse"/> reads its value.</summary>
+    internal static string Sql(Persistence.SqlDialect sql, string runId) =>
+        !sql.IsEmbedded
+            ? $"coordination.cost_of_run({runId})"
+            : $"""
+                (WITH RECURSIVE tree (id, own) AS (
+                    SELECT {runId}, 1 UNION SELECT c.run_id, 0 FROM tree JOIN run_chain c ON c.origin_run_id = tree.id AND c.kind <> 'detached')
+                  SELECT printf('%d %d %d %d %d %d %d %d %d %d', sum(own * usd), sum(own * tokens), sum(own), sum(own * unknown), sum(own * estimated),
+                    sum(usd), sum(tokens), count(*), sum(unknown), sum(estimated))
+                  FROM (SELECT own, coalesce(s.usd, s.charged_usd) AS usd, coalesce(s.tokens, s.charged_tokens) AS tokens,
+                      coalesce(s.usd, s.charged_usd) IS NULL AS unknown, s.usd IS NULL AND s.charged_usd IS NOT NULL AS estimated
+                    FROM tree CROSS JOIN spend s ON s.run_id = tree.id AND s.state = 'ended'))
+                """;
+
+    internal static RunCost Parse(string? numbers) =>
+        numbers?.Split(' ').Select(one => long.Parse(one, CultureInfo.InvariantCulture)).ToArray() is { Length: 10 } n
+            ? new(new(n[0], n[1], n[2], n[3], n[4]), new(n[5], n[6], n[7], n[8], n[9]))
+            : None;
+}

@@ -1,0 +1,59 @@
+using Coordination.Workers;
+
+namespace Coordination.Host.Budgets;
+
+/// <summary>A budget as the command line shows it.</summary>
+internal sealed record BudgetSummary
+{
+    public required string Id { get; init; }
+    public required string Mode { get; init; }
+    public required bool Strict { get; init; }
+    public decimal? LimitUsd { get; init; }
+    public long? LimitTokens { get; init; }
+
+    /// <summary>The settled cost, without the <see cref="UnknownCalls"/>; null if it is entirely unknown.</summary>
+    public decimal? SpentUsd { get; init; }
+    public required long SpentTokens { get; init; }
+    public required long UnknownCalls { get; init; }
+    public required decimal ReservedUsd { get; init; }
+    public required long ReservedTokens { get; init; }
+    public DateTimeOffset? PeriodEndsAt { get; init; }
+    public required int HeldSteps { get; init; }
+    public required string ChangedBy { get; init; }
+
+    public static BudgetSummary Of(BudgetInfo budget) =>
+        new()
+        {
+            Id = budget.Id,
+            Mode = EnumNames.Of(budget.Mode),
+            Strict = budget.Strict,
+            LimitUsd = budget.LimitUsd,
+            LimitTokens = budget.LimitTokens,
+            SpentUsd = budget is { SpentUsd: 0, UnknownCalls: > 0 } ? null : budget.SpentUsd,
+            SpentTokens = budget.SpentTokens,
+            UnknownCalls = budget.UnknownCalls,
+            ReservedUsd = budget.ReservedUsd,
+            ReservedTokens = budget.ReservedTokens,
+            PeriodEndsAt = budget.PeriodEndsAt,
+            HeldSteps = budget.HeldSteps,
+            ChangedBy = budget.ChangedBy,
+        };
+
+    /// <summary>Names only the limits that the budget has, because raising another one would add it.</summary>
+    public static string RaiseCommand(string id, bool usd, bool tokens) =>
+        $"coordination budgets raise {id}{(usd ? " --usd N" : "")}{(tokens ? " --tokens N" : "")}";
+
+    public string Limit() =>
+        string.Join(
+            " and ",
+            new[]
+            {
+                LimitUsd is { } usd ? Money.Format(usd) : null,
+                LimitTokens is { } tokens ? $"{tokens:N0} tokens" : null,
+            }.OfType<string>()
+        );
+
+    public string Spent() => SpentUsd is { } usd ? $"{(UnknownCalls > 0 ? "at least " : "")}{Money.Format(usd)}" : "unknown";
+
+    public string Policy() => Strict ? $"{Mode}, strict" : Mode;
+}

@@ -1,0 +1,333 @@
+using System.CommandLine;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Coordination.Monitor;
+using Coordination.Workers;
+
+namespace Coordination.Host.Budgets;
+
+/// <summary><c>budgets</c>: limits on money and tokens, and the work that they hold.</summary>
+internal static class BudgetsCommand
+{
+    private const string OfRun = "run:0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55";
+
+    private enum Scope
+    {
+        Agent,
+        Team,
+    }
+
+    public static Command Build(Terminal terminal) =>
+        new("budgets", "Set, list, raise and remove budgets, and cancel the runs that they hold.")
+        {
+            Set(terminal),
+            List(terminal),
+            Raise(terminal),
+            Cancel(terminal),
+            Remove(terminal),
+        };
+
+    private static Command Set(Terminal terminal)
+    {
+        var scope = new Argument<string>("SCOPE") { Description = "agent or team." };
+        var name = new Argument<string>("NAME") { Description = "The name of the agent type or team." };
+        var limits = new Limits("The limit in US dollars.", "The limit in input and output tokens.");
+        var per = new Option<string>("--per")
+        {
+            Description = "The calendar period, in UTC, after which the budget starts again.",
+            HelpName = "hour|day|month",
+            Required = true,
+        };
+        var mode = new Option<string>("--mode")
+        {
+            Description = "At the limit: hold the work, fail the call, or only warn.",
+            HelpName = "hold|fail|warn",
+            DefaultValueFactory = _ => "hold",
+        };
+        var strict = new Option<bool>("--strict") { Description = "Charge the most that a call can cost instead of an estimate." };
+        var command = new Command("set", "Create or replace the budget of an agent type or team for one kind of period.")
+        {
+            scope,
+            name,
+            limits.Usd,
+            limits.Tokens,
+            per,
+            mode,
+            strict,
+        }.WithExamples(
+            "coordination budgets set agent triage --usd 20 --per hour",
+            "coordination budgets set team payments --usd 200 --tokens 50000000 --per day --mode warn"
+        );
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                var (arguments, output) = (invocation.Arguments, invocation.Output);
+                var covered =
+                    Choice<Scope>("The scope", arguments.GetValue(scope)!) == Scope.Agent
+                        ? BudgetScope.Agent(arguments.GetValue(name)!)
+                        : BudgetScope.Team(arguments.GetValue(name)!);
+                var (usd, tokens) = limits.Read(arguments);
+                var (period, policy) = (
+                    Choice<BudgetPeriod>("--per", arguments.GetValue(per)!),
+                    Choice<BudgetMode>("--mode", arguments.GetValue(mode)!)
+                );
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var budget = await ChangeAsync(
+                    office.Budgets.SetAsync(
+                        covered,
+                        period,
+                        Environment.UserName,
+                        usd,
+                        tokens,
+                        policy,
+                        arguments.GetValue(strict),
+                        cancellationToken
+                    ),
+                    ExitCode.NotFound
+                );
+                await office.TellAsync("budget.set", budget.Id, reason: null, $"{budget.Limit()} ({budget.Policy()})", cancellationToken);
+                output.Show(budget, _ => output.Line(Describe(budget)));
+                if (usd is not null && (await office.Prices.ListAsync(cancellationToken)).Count == 0)
+                    output.Note("The price list is empty. Unless agents set prices in code, run `coordination prices import FILE`.");
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static Command List(Terminal terminal)
+    {
+        var command = new Command("list", "List budgets with their use, and open alerts with the commands that resolve them.").WithExamples(
+            "coordination budgets list",
+            "coordination budgets list --json"
+        );
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var views = new BudgetViews(office.Database);
+                var open = await views.OpenAlertsAsync(cancellationToken);
+                var holds = await views.HoldsAsync(cancellationToken);
+                var budgets = (await office.Budgets.ListAsync(cancellationToken)).Select(BudgetSummary.Of).ToList();
+                var alerts = open.Select(alert => alert with { Next = Next(alert, budgets, holds) }).ToList();
+                invocation.Output.Show(new { budgets, alerts }, _ => Print(budgets, alerts, invocation.Output));
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static string[] Next(SpendAlertRow alert, List<BudgetSummary> budgets, IReadOnlyList<HoldingBudget> holds) =>
+        holds.FirstOrDefault(one => one.BudgetId == alert.BudgetId) is { } hold ? [hold.ToResume, hold.ToCancel]
+        : budgets.Find(one => one.Id == alert.BudgetId) is { } budget
+            ? [BudgetSummary.RaiseCommand(budget.Id, budget.LimitUsd is not null, budget.LimitTokens > 0)]
+        : alert.RunId is { } run ? [$"coordination runs show {run}", "coordination runs list --status running"]
+        : [];
+
+    private static void Print(List<BudgetSummary> budgets, List<SpendAlertRow> alerts, Output output)
+    {
+        var table = Output.Table("budget", "limit", "spent", "tokens", "mode", "held steps", "resets");
+        foreach (var budget in budgets)
+        {
+            table.AddTextRow(
+                budget.Id,
+                budget.Limit(),
+                budget.Spent(),
+                $"{budget.SpentTokens}",
+                budget.Policy(),
+                $"{budget.HeldSteps}",
+                Output.When(budget.PeriodEndsAt)
+            );
+        }
+        output.Table(table, budgets.Count, int.MaxValue, "budget");
+        foreach (var alert in alerts)
+        {
+            output.Line($"{Output.When(alert.RaisedAt)}  {alert.Kind}: {alert.Message}");
+            foreach (var next in alert.Next)
+                output.Line($"  {next}");
+        }
+    }
+
+    private static Command Raise(Terminal terminal)
+    {
+        var id = Id();
+        var more = new Limits("US dollars to add.", "Tokens to add.");
+        var note = Note();
+        var command = new Command("raise", "Add to a budget's limit, so that its held steps resume. A periodic budget keeps the new limit.")
+        {
+            id,
+            more.Usd,
+            more.Tokens,
+            note,
+        }.WithExamples($"coordination budgets raise {OfRun} --usd 5", "coordination budgets raise agent:triage/hour --tokens 1000000");
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                var (usd, tokens) = more.Read(invocation.Arguments);
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var before = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var budget = await ChangeAsync(
+                    office.Budgets.RaiseAsync(before.Id, Environment.UserName, usd, tokens, cancellationToken),
+                    ExitCode.Usage
+                );
+                var change = $"from {before.Limit()} to {budget.Limit()}";
+                await office.TellAsync("budget.raise", budget.Id, invocation.Arguments.GetValue(note), change, cancellationToken);
+                invocation.Output.Show(budget, _ => invocation.Output.Line($"Raised budget {budget.Id} {change}.{Resumed(before)}"));
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static Command Cancel(Terminal terminal)
+    {
+        var id = Id();
+        var note = Note();
+        var command = new Command("cancel", "Cancel the runs that a budget holds, and the roots of their trees. The budget stays.")
+        {
+            id,
+            note,
+        }.WithExamples($"coordination budgets cancel {OfRun} --note \"runaway loop\"");
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var budget = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var (reason, cancelling) = (invocation.Arguments.GetValue(note) ?? $"held by budget {budget.Id}", new List<Guid>());
+                foreach (var run in await office.Budgets.HeldRunsAsync(budget.Id, cancellationToken))
+                {
+                    var request = new OperationRequest
+                    {
+                        Kind = OperationKind.RunCancel,
+                        Targets = [new OperationTarget { Run = run }],
+                        Reason = reason,
+                    };
+                    try
+                    {
+                        await office.ActAsync(request, Environment.UserName, cancellationToken);
+                        cancelling.Add(run);
+                    }
+                    catch (CommandFailure refused) when (refused.Code == ExitCode.Failed)
+                    {
+                        // The cancellation of its root may have ended it already.
+                        invocation.Output.Note($"Skipped run {run}: {refused.Message}");
+                    }
+                }
+                if (cancelling.Count > 0)
+                    await office.TellAsync("budget.cancel", budget.Id, reason, $"{cancelling.Count} run(s)", cancellationToken);
+                invocation.Output.Show(
+                    new { budget.Id, cancelling },
+                    _ =>
+                        invocation.Output.Line(
+                            cancelling.Count == 0
+                                ? $"Budget {budget.Id} holds no run to cancel."
+                                : $"Cancellation of {cancelling.Count} run(s) was requested:\n{string.Join('\n', cancelling)}"
+                        )
+                );
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static Command Remove(Terminal terminal)
+    {
+        var id = Id();
+        var note = Note();
+        var command = new Command("remove", "Remove a budget. Its held steps resume without a limit.") { id, note }.WithExamples(
+            "coordination budgets remove agent:triage/hour"
+        );
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var budget = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                if (await office.Budgets.RemoveAsync(budget.Id, cancellationToken))
+                    await office.TellAsync(
+                        "budget.remove",
+                        budget.Id,
+                        invocation.Arguments.GetValue(note),
+                        $"{budget.Limit()} ({budget.Policy()})",
+                        cancellationToken
+                    );
+                invocation.Output.Show(
+                    new { budget.Id, removed = true },
+                    _ => invocation.Output.Line($"Removed budget {budget.Id}.{Resumed(budget)}")
+                );
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static Argument<string> Id() => new("ID") { Description = "The budget's id, from `budgets list`." };
+
+    private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
+
+    private static string Describe(BudgetSummary budget) =>
+        $"Budget {budget.Id} is {budget.Limit()} ({budget.Policy()}). Spent so far: {budget.Spent()}, {budget.SpentTokens:N0} tokens. "
+        + $"It resets at {Output.When(budget.PeriodEndsAt)}.";
+
+    private static string Resumed(BudgetSummary budget) => budget.HeldSteps == 0 ? "" : $" {budget.HeldSteps} held step(s) will try again.";
+
+    private static T Choice<T>(string what, string text)
+        where T : struct, Enum
+    {
+        var choices = Enum.GetValues<T>().ToDictionary(choice => EnumNames.Of(choice), StringComparer.OrdinalIgnoreCase);
+        return choices.TryGetValue(text, out var chosen)
+            ? chosen
+            : throw new CommandFailure(
+                ExitCode.Usage,
+                $"{what} '{Text.Bounded(text, 64)}' is unknown{Nearest.Hint(text, choices.Keys)}. It must be one of {string.Join(", ", choices.Keys)}."
+            );
+    }
+
+    private static async Task<BudgetSummary> FindAsync(Office office, string id, CancellationToken cancellationToken)
+    {
+        if (await office.Budgets.FindAsync(id, cancellationToken) is { } budget)
+            return BudgetSummary.Of(budget);
+        var hint = Nearest.Hint(id, (await office.Budgets.ListAsync(cancellationToken)).Select(one => one.Id));
+        throw new CommandFailure(
+            ExitCode.NotFound,
+            $"There is no budget '{Text.Bounded(id, 100)}'{hint}. `coordination budgets list` shows the ids."
+        );
+    }
+
+    private static async Task<BudgetSummary> ChangeAsync(Task<BudgetInfo> change, int ifRefused)
+    {
+        try
+        {
+            return BudgetSummary.Of(await change);
+        }
+        catch (ArgumentException refused)
+        {
+            throw CommandFailure.Of(ifRefused, refused);
+        }
+    }
+
+    /// <summary>The options <c>--usd</c> and <c>--tokens</c>, of which a command needs at least one.</summary>
+    private sealed class Limits(string usd, string tokens)
+    {
+        public Option<string?> Usd { get; } = new("--usd") { Description = usd, HelpName = "N" };
+
+        public Option<string?> Tokens { get; } = new("--tokens") { Description = tokens, HelpName = "N" };
+
+        public (decimal? Usd, long? Tokens) Read(ParseResult arguments) =>
+            (Amounts.Usd(Usd.Name, arguments.GetValue(Usd)), Amounts.Tokens(Tokens.Name, arguments.GetValue(Tokens)))
+                is not
+                    (null, null)
+                    and var amounts
+                ? amounts
+                : throw new CommandFailure(ExitCode.Usage, "An amount is missing. Give --usd, --tokens or both.");
+    }
+}

@@ -1,0 +1,185 @@
+using System.CommandLine;
+using System.Globalization;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Coordination.Workers;
+
+namespace Coordination.Host.Budgets;
+
+/// <summary><c>prices</c>: the price list that all workers use.</summary>
+internal static class PricesCommand
+{
+    private const int MostNamed = 100;
+
+    public static Command Build(Terminal terminal) =>
+        new("prices", "Import and list the prices of models.") { Import(terminal), List(terminal) };
+
+    private static Command Import(Terminal terminal)
+    {
+        var file = new Argument<string>("FILE")
+        {
+            Description = "A price list in the JSON format of LiteLLM or models.dev; - reads standard input.",
+        };
+        var command = new Command("import", "Add or replace prices from a file. Invalid entries are named and left out.")
+        {
+            file,
+        }.WithExamples("coordination prices import model_prices_and_context_window.json", "coordination prices import - --json < api.json");
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                var (path, output) = (invocation.Arguments.GetValue(file)!, invocation.Output);
+                var name = InputFile.NameOf(path);
+                var list = PriceFile.Parse(await InputFile.ReadAsync(path, terminal, PriceFile.MostMegabytes, cancellationToken), name);
+                if (list.Prices.Count == 0)
+                {
+                    throw new CommandFailure(
+                        ExitCode.Usage,
+                        string.Join(
+                            '\n',
+                            [$"{name} has no price per token in the format of LiteLLM or models.dev.", .. Skipped(list), .. Invalid(list)]
+                        ),
+                        list.Invalid
+                    );
+                }
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                await office.Prices.SetAsync(list.Prices, Environment.UserName, cancellationToken);
+                await office.TellAsync(
+                    "prices.import",
+                    Text.Bounded(Path.GetFileName(name), 200),
+                    reason: null,
+                    $"{list.Prices.Count} price(s) imported, {list.Invalid.Count} invalid",
+                    cancellationToken
+                );
+                output.Show(
+                    new
+                    {
+                        imported = list.Prices.Count,
+                        list.NotPricedByToken,
+                        list.PricedZero,
+                        list.Ambiguous,
+                        list.Invalid,
+                    },
+                    _ => output.Line(string.Join('\n', [$"Imported {list.Prices.Count} price(s).", .. Skipped(list)]))
+                );
+                foreach (var line in Invalid(list))
+                    output.Note(line);
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static IEnumerable<string> Skipped(PriceFile list)
+    {
+        if (list.NotPricedByToken.Count > 0)
+            yield return $"Skipped {list.NotPricedByToken.Count} not priced by token.";
+        if (list.PricedZero.Count > 0)
+            yield return $"Skipped {list.PricedZero.Count} with a price of 0, which may mean unknown. --json names them.";
+        if (list.Ambiguous.Count > 0)
+            yield return $"Stored {list.Ambiguous.Count} model(s) only as provider/model, because the price depends on the provider.";
+    }
+
+    private static IEnumerable<string> Invalid(PriceFile list)
+    {
+        if (list.Invalid.Count > 0)
+            yield return $"Skipped {list.Invalid.Count} invalid:";
+        foreach (var entry in list.Invalid.Take(MostNamed))
+            yield return $"  '{entry.Model}': {entry.Problem}";
+        if (list.Invalid.Count > MostNamed)
+            yield return $"  and {list.Invalid.Count - MostNamed} more, which --json names";
+    }
+
+    private static Command List(Terminal terminal)
+    {
+        var text = new Argument<string?>("TEXT")
+        {
+            Description = "Show only models whose name contains this text.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("list", "List prices in US dollars per million tokens.") { text }.WithExamples(
+            "coordination prices list",
+            "coordination prices list claude --json"
+        );
+        Invocation.Attach(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var part = invocation.Arguments.GetValue(text) ?? "";
+                var rows = (await office.Prices.ListAsync(cancellationToken))
+                    .Where(one => one.Key.Contains(part, StringComparison.OrdinalIgnoreCase))
+                    .OrderBy(one => one.Key, StringComparer.Ordinal)
+                    .Select(one => Row(one.Value) with { Model = one.Key })
+                    .ToList();
+                invocation.Output.Show(
+                    rows,
+                    _ =>
+                    {
+                        var table = Output.Table(
+                            "model",
+                            "input",
+                            "output",
+                            "cached input",
+                            "cache write",
+                            "longest output",
+                            "long context"
+                        );
+                        foreach (var row in rows)
+                        {
+                            table.AddTextRow(
+                                row.Model,
+                                Usd(row.Input),
+                                Usd(row.Output),
+                                Usd(row.CachedInput),
+                                Usd(row.CacheWrite),
+                                $"{row.MaxOutputTokens}",
+                                string.Join("; ", Tiers(row))
+                            );
+                        }
+                        invocation.Output.Table(table, rows.Count, int.MaxValue, part.Length == 0 ? "price" : $"price matches '{part}'");
+                        if (rows.Count > 0)
+                            invocation.Output.Note("Prices are in US dollars per million tokens.");
+                    }
+                );
+                return ExitCode.Ok;
+            }
+        );
+        return command;
+    }
+
+    private static PriceRow Row(ModelPrice price) =>
+        new()
+        {
+            Input = Money.Usd(price.InputPerMillion),
+            Output = Money.Usd(price.OutputPerMillion),
+            CachedInput = Money.Usd(price.CachedInputPerMillion),
+            CacheWrite = Money.Usd(price.CacheWritePerMillion),
+            MaxOutputTokens = price.MaxOutputTokens,
+            LongContext = price.LongContext is { } tier ? Row(tier.Price) with { AboveInputTokens = tier.AboveInputTokens } : null,
+        };
+
+    private static IEnumerable<string> Tiers(PriceRow row)
+    {
+        for (var tier = row.LongContext; tier is not null; tier = tier.LongContext)
+            yield return $"above {tier.AboveInputTokens}: {Usd(tier.Input)} input, {Usd(tier.Output)} output";
+    }
+
+    // Unlike a cost, a rate such as $0.125 must not be rounded to cents.
+    private static string? Usd(decimal? rate) => rate?.ToString("$0.00####", CultureInfo.InvariantCulture);
+
+    /// <summary>A model's price or one of its tiers, in US dollars per million tokens.</summary>
+    private sealed record PriceRow
+    {
+        public string? Model { get; init; }
+        public long? AboveInputTokens { get; init; }
+        public required decimal Input { get; init; }
+        public required decimal Output { get; init; }
+        public decimal? CachedInput { get; init; }
+        public decimal? CacheWrite { get; init; }
+        public int? MaxOutputTokens { get; init; }
+        public PriceRow? LongContext { get; init; }
+    }
+}

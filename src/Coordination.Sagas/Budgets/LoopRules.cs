@@ -1,0 +1,57 @@
+namespace Coordination.Sagas.Runs;
+
+/// <summary>What a host does about agent types that keep submitting runs to each other.</summary>
+public enum LoopPolicy
+{
+    /// <summary>People are notified after 20 rounds, and the work goes on.</summary>
+    Warn,
+
+    /// <summary>After 50 rounds, the next paid call also waits until a person gives the loop a budget or cancels it.</summary>
+    Hold,
+}
+
+/// <summary>Recognizes a loop by the shape of its chain. Pure.</summary>
+internal static class LoopRules
+{
+    public const int WarnAt = 20;
+    public const int HoldAt = 50;
+
+    /// <summary>A run inherits at most this many budgets: the outermost ones, and the newest.</summary>
+    private const int MostBudgets = 8;
+
+    /// <summary>Counts consecutive submissions, each by another agent type than the one before, from runs that only paid for models.</summary>
+    public static int StreakAfter(ChainOrigin origin) =>
+        origin is { OnlyPaidForModels: true, HasAnswers: false } && origin.AgentType != origin.Submitter ? origin.Streak + 1 : 0;
+
+    public static List<string> With(this List<string> budgets, string id) =>
+        budgets.Contains(id) ? budgets
+        : budgets.Count < MostBudgets ? [.. budgets, id]
+        :
+        [
+            .. budgets.Where(
+                (one, i) => i < MostBudgets - 2 || one == BudgetRules.Compensation || one.StartsWith("loop:", StringComparison.Ordinal)
+            ),
+            id,
+        ];
+}
+
+/// <summary>The run and step that caused a submission.</summary>
+internal sealed record ChainOrigin
+{
+    public required Guid RunId { get; init; }
+    public required Guid ChainId { get; init; }
+
+    /// <summary>The requester of the chain's first run.</summary>
+    public required string Requester { get; init; }
+
+    /// <summary>The agent type that submits now, and the one that submitted its run.</summary>
+    public required string AgentType { get; init; }
+    public required string? Submitter { get; init; }
+    public required int Streak { get; init; }
+    public required string? Budgets { get; init; }
+    public required bool IsCompensating { get; init; }
+    public required bool HasAnswers { get; init; }
+
+    /// <summary>Whether the run has called a model, and has made no effect other than this submission.</summary>
+    public bool OnlyPaidForModels { get; init; }
+}

@@ -1,0 +1,28 @@
+using System.Diagnostics.Metrics;
+using Coordination.Persistence;
+
+namespace Coordination.Sagas.Runs;
+
+/// <summary>The metrics of budgets and loops.</summary>
+internal sealed class SpendMetrics : IDisposable
+{
+    private readonly Meter meter = new(PersistenceMetrics.Name);
+    private readonly Counter<long> raised;
+    private long held;
+
+    public SpendMetrics()
+    {
+        raised = meter.CreateCounter<long>(
+            "coordination.spend.alerts",
+            "{alert}",
+            "Alerts about budgets, loops and expensive chains, by kind"
+        );
+        meter.CreateObservableGauge("coordination.budgets.held", () => Volatile.Read(ref held), "{step}", "Steps that a budget holds");
+    }
+
+    public void Held(long steps) => Volatile.Write(ref held, steps);
+
+    public void Alerted(string kind) => raised.Add(1, new KeyValuePair<string, object?>("kind", kind));
+
+    public void Dispose() => meter.Dispose();
+}

@@ -1,0 +1,119 @@
+using Coordination.Persistence;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Sagas.Runs;
+
+/// <summary>Once a second: settles paid calls, wakes the steps that a budget no longer holds, and logs new alerts. Any number of hosts can run it.</summary>
+internal sealed partial class SpendKeeper : DetachedService
+{
+    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+
+    private readonly SpendMetrics metrics = new();
+    private readonly IUnitOfWorkFactory units;
+    private readonly SqlDialect sql;
+    private readonly SpendLedger ledger;
+    private readonly BudgetHolds holds;
+    private readonly EndsHere ends;
+    private readonly TimeProvider time;
+    private readonly ILogger<SpendKeeper> logger;
+
+    public SpendKeeper(IUnitOfWorkFactory units, KnownTeams teams, EndsHere ends, TimeProvider time, ILogger<SpendKeeper> logger)
+    {
+        (this.units, sql, this.ends, this.time, this.logger) = (units, units.Dialect, ends, time, logger);
+        ledger = new SpendLedger(units, teams);
+        holds = new BudgetHolds(units, ledger);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Every, time);
+        var hasFailed = false;
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            try
+            {
+                await KeepAsync(stoppingToken);
+                hasFailed = false;
+            }
+            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
+            {
+                // Other services report an unavailable or unmigrated database.
+                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+                    LogFailed(error);
+                hasFailed = true;
+            }
+            catch (Exception)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Makes one pass. With nothing to do it costs one read.</summary>
+    public async Task KeepAsync(CancellationToken cancellationToken)
+    {
+        var (unsettled, waiting, unlogged) = (
+            await units.QueryAsync(
+                new Statement(
+                    $"""
+                    SELECT (SELECT min(id) FROM {sql.Table("spend")} WHERE NOT settled) IS NOT NULL, EXISTS (SELECT 1 FROM {sql.Table(
+                        "budget_wait"
+                    )}),
+                      EXISTS (SELECT 1 FROM {sql.Table("spend_alert")} WHERE NOT logged)
+                    """
+                ),
+                row => (row.GetBoolean(0), row.GetBoolean(1), row.GetBoolean(2)),
+                cancellationToken
+            )
+        )[0];
+        for (var after = unsettled ? 0 : (long?)null; after is { } id; )
+            after = await SettleAsync(id, cancellationToken);
+        var (steps, woke) = waiting ? await holds.CheckAsync(cancellationToken) : default;
+        metrics.Held(steps);
+        if (woke)
+            ends.Wake();
+        if (unsettled || waiting || unlogged)
+            await LogAlertsAsync(cancellationToken);
+    }
+
+    private async Task<long?> SettleAsync(long after, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ledger.SettleAsync(after, skipLocked: false, cancellationToken);
+        }
+        catch (System.Data.Common.DbException error) when (error.SqlState == "55P03")
+        {
+            // A session keeps a budget locked.
+            return await ledger.SettleAsync(after, skipLocked: true, cancellationToken);
+        }
+    }
+
+    private async Task LogAlertsAsync(CancellationToken cancellationToken)
+    {
+        await using var work = units.Create(alone: true);
+        var alerts = await work.QueryAsync(
+            new Statement($"UPDATE {sql.Table("spend_alert")} SET logged = TRUE WHERE NOT logged RETURNING kind, message"),
+            row => (Kind: row.GetString(0), Message: row.GetString(1)),
+            cancellationToken
+        );
+        await work.CommitAsync(cancellationToken);
+        foreach (var (kind, message) in alerts)
+        {
+            metrics.Alerted(kind);
+            LogAlert(kind, message);
+        }
+    }
+
+    public override void Dispose()
+    {
+        metrics.Dispose();
+        base.Dispose();
+    }
+
+    [LoggerMessage(4120, LogLevel.Warning, "Spend alert ({Kind}): {Alert}")]
+    private partial void LogAlert(string kind, string alert);
+
+    [LoggerMessage(4121, LogLevel.Warning, "Paid calls could not be settled; the host tries again every second")]
+    private partial void LogFailed(Exception error);
+}
