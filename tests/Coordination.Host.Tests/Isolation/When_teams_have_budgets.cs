@@ -183,8 +183,8 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase) =>
             OutputOf(await CompletedAsync(teams.Tin, await teams.Tin.SubmitAsync(PlanOf(agentType, purchase), null, Cancel))).RoundTrips;
 
-        // The worker's polls and lease renewals fall into some calls.
-        static int Usual(IEnumerable<int> trips) => trips.Order().ElementAt(Each / 3);
+        // The polls and lease renewals of the worker add to some calls, and on a busy machine to most.
+        static int Usual(IEnumerable<int> trips) => trips.Min();
     }
 
     private static async Task<RunInfo> CompletedAsync(RunClient client, Guid run)

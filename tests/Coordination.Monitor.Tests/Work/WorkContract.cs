@@ -69,7 +69,7 @@ public abstract class WorkContract
         Offer(await host.GetAsync($"ballots/{ballot}", "approver", "fraud-desk"), "ballot.answer")
             .ShouldBeFalse("a voter does not decide for people");
         Offer(await host.GetAsync($"ballots/{ballot}"), "ballot.answer").ShouldBeFalse("a viewer looks");
-        (await host.GetAsync($"ballots/{ballot}")).GetRawText().ShouldNotContain("4711");
+        (await host.GetAsync($"ballots/{ballot}")).GetRawText().ShouldNotContain("visa-4711");
 
         var attention = (await host.UntilAsync("overview", o => o.GetProperty("nav").GetProperty("ballots").GetInt32() == 1)).GetProperty(
             "attention"

@@ -124,7 +124,7 @@ internal sealed class WorkHost(WebApplication app, string address, DirectoryInfo
             Policy = "refund",
             Question = says,
             Options = [BallotRequest.Option("refund", new { order = "o-17", amount = 90 }), BallotRequest.Option("review")],
-            Subject = new { order = "o-17", card = "4711" },
+            Subject = new { order = "o-17", card = "visa-4711" },
             SafeOption = "review",
             Flags = ["fraud"],
             Evidence = ["ticket/1"],
