@@ -52,6 +52,7 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<BallotClient>();
         services.TryAddSingleton<BudgetClient>();
         services.TryAddSingleton<PriceClient>();
+        services.TryAddSingleton<BackendAdmin>();
         return services;
     }
 }

@@ -40,9 +40,12 @@ public static class WaitReason
     /// <summary>A budget is used up.</summary>
     public const string Budget = "budget";
 
+    /// <summary>A backend is at its limit or paused, or its circuit breaker is open.</summary>
+    public const string Backend = "backend";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
-    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Other];
+    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Other];
 }

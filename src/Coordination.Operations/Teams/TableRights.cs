@@ -133,6 +133,8 @@ internal static class TableRights
         "agent_contract",
         "agent_instance",
         "agent_order",
+        "backend",
+        "backend_state",
         "ballot",
         "ballot_record",
         "ballot_rejection",
@@ -202,6 +204,8 @@ internal static class TableRights
     /// <summary>Functions that run with the rights of the tables' owner. Each checks who calls it.</summary>
     public static IReadOnlyList<string> Functions { get; } =
     [
+        "backend_read",
+        "backend_write",
         "budget_coverage",
         "budget_left",
         "budgets_of_claim",

@@ -222,3 +222,12 @@ FROM spend_alert a LEFT JOIN budget b ON b.id = a.budget_id;
 
 INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
 VALUES ('20261227150000_Budgets', '10.0.15');
+
+CREATE TABLE backend (name TEXT PRIMARY KEY, settings TEXT NOT NULL, changed_at INTEGER NOT NULL, changed_by TEXT NOT NULL);
+
+CREATE TABLE backend_state (
+    name TEXT NOT NULL, team TEXT NOT NULL, version INTEGER NOT NULL, state TEXT NOT NULL, wanted INTEGER NOT NULL, held INTEGER NOT NULL,
+    changed_at INTEGER NOT NULL, PRIMARY KEY (name, team));
+
+INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
+VALUES ('20261228000000_Backends', '10.0.15');

@@ -17,6 +17,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             took
         );
         settings.Metrics.ModelAnswered(call.Outcome!);
+        call.Permit?.Succeeded(call.Outcome!, took);
         if (call.Number > 1)
         {
             settings.Logger.EffectDegraded(intent.Tool.Id, intent.ScopeText, call.Number);
@@ -71,6 +72,10 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         var intent = call.Intent;
         var verdict = CallErrors.Read(error, scope.RetryAfter, scope.Status, intent.Tool.Class == EffectClass.Keyed);
         var state = ledger.Find(intent.Key)!;
+        // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
+        var isOwn =
+            !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && error is not EffectFailure;
+        var isExcused = call.Permit?.Failed(isOwn ? verdict : null, took) is true && !intent.Tool.FailsFast;
         if (InterruptedBy(intent, cancellationToken) is { } token)
         {
             var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
@@ -86,6 +91,20 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             failures.Handled(nested);
         }
 
+        var isFree = verdict.Certain || (intent.Model is not null && HasErrorStatus(error, scope));
+        if (call.HasFallback && isOwn && YieldsToFallback(verdict, isExcused))
+        {
+            // The chain's last model owns the retries, so this try uses up none of them.
+            var skipped = journal.Outcome(
+                intent,
+                EffectStatus.NotDone,
+                verdict.Retryable ? verdict : verdict with { Code = ReasonCode.Degraded }
+            );
+            await RecordAsync(call, WithCost(skipped, intent, scope, isFree), took);
+            settings.Metrics.EffectEnded(intent.Tool.Id, EffectStatus.NotDone, call.Number);
+            throw new RouteUnavailableException(verdict.Detail ?? verdict.Code);
+        }
+
         // A read that fails fast counts every refusal as a failure, even one with Retry-After.
         var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
         var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
@@ -93,19 +112,22 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         {
             failures.MayHaveActed();
         }
+        else if (isExcused)
+        {
+            status = EffectStatus.NotDone;
+        }
 
-        var delay = DelayAfter(intent.Tool, state.Failures + 1, call.Number, verdict.RetryAfter);
+        // The backend paces an excused call, so its own backoff stays short.
+        var delay =
+            isExcused && status == EffectStatus.NotDone
+                ? RetryDelays.After(Math.Min(call.Number, 4), verdict.RetryAfter, settings.Jitter())
+                : DelayAfter(intent.Tool, state.Failures + 1, call.Number, verdict.RetryAfter);
         var again =
             status is EffectStatus.Retryable or EffectStatus.NotDone
             || (status == EffectStatus.Unknown && EffectRules.MayRepeat(intent.Tool, verdict.Code, state.Failures + 1));
         await RecordAsync(
             call,
-            WithCost(
-                journal.Outcome(intent, status, verdict),
-                intent,
-                scope,
-                verdict.Certain || (intent.Model is not null && HasErrorStatus(error, scope))
-            ) with
+            WithCost(journal.Outcome(intent, status, verdict), intent, scope, isFree) with
             {
                 RetryAt =
                     again || (status == EffectStatus.Unknown && intent.Tool.Class == EffectClass.Probed)
@@ -122,6 +144,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
                 error,
                 cancellationToken
             );
+        }
+
+        if (isExcused && status == EffectStatus.NotDone && verdict.Code == ReasonCode.RateLimited)
+        {
+            // Being rate-limited is waiting, not failing.
+            return;
         }
 
         if (again)
@@ -141,6 +169,12 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             settings.Logger.EffectFailed(error, intent.Tool.Id, intent.ScopeText, call.Number, verdict.Code, verdict.Detail);
         }
     }
+
+    /// <summary>A fallback answers after any retryable error and an exhausted quota, but not instead of a short wait for a busy backend.</summary>
+    private static bool YieldsToFallback(CallVerdict verdict, bool isExcused) =>
+        verdict.Retryable
+            ? !isExcused || verdict.Code != ReasonCode.RateLimited || verdict.RetryAfter > BackendRules.ShortPause
+            : ProviderErrors.IsExhaustedQuota(ProviderErrors.CodeIn(verdict.Detail));
 
     /// <summary>Returns the local token that interrupted the call. The attempt's timeout does not count: it means that the target was too slow.</summary>
     private CancellationToken? InterruptedBy(EffectIntent intent, CancellationToken stop) =>

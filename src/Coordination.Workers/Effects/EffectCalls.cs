@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Coordination.Contracts;
 using Coordination.Persistence;
 
 namespace Coordination.Workers;
@@ -17,6 +18,7 @@ internal sealed class EffectCalls(
 
     private readonly DecisionGate decisions = new(journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
+    private readonly BackendGate backends = new(settings, failures, suspension);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
 
     /// <summary>The gates in order. A change between a gate's check and the intent's commit fails the commit, and the same gate reports it.</summary>
@@ -29,6 +31,7 @@ internal sealed class EffectCalls(
             new RetryBudgetGate(settings, failures),
             new BackoffGate(settings, journal),
             new StopGate(journal),
+            backends,
             .. settings.Gates,
         ];
 
@@ -38,6 +41,7 @@ internal sealed class EffectCalls(
     /// </summary>
     /// <exception cref="EffectFailure">The call must not be made, or not now.</exception>
     /// <exception cref="SuspendSignal">The step must wait before the call.</exception>
+    /// <exception cref="RouteUnavailableException">The call's fallback should answer instead.</exception>
     public async Task<EffectState?> MakeAsync<T>(
         EffectIntent intent,
         Func<string, CancellationToken, Task<T>> call,
@@ -45,7 +49,7 @@ internal sealed class EffectCalls(
         CancellationToken cancellationToken
     )
     {
-        var planned = new PlannedCall(intent, ledger.Find(intent.Key));
+        var planned = new PlannedCall(intent, ledger.Find(intent.Key)) { Guard = await backends.FindAsync(intent, cancellationToken) };
         var held = new Stack<Action<CallEnd>>();
         var isMade = false;
         try
@@ -71,6 +75,19 @@ internal sealed class EffectCalls(
                 case GateVerdict.Admit { Settle: { } settle }:
                     held.Push(settle);
                     break;
+                case GateVerdict.Suspend { Wait: Wait.Backend backend } when call.HasFallback:
+                    throw new RouteUnavailableException(backend.Obstacle.ToString());
+                case GateVerdict.Suspend { Wait: Wait.Paused paused } when call.HasFallback:
+                    throw new RouteUnavailableException($"It is paused by {paused.Stop.InWords}.");
+                case GateVerdict.Refuse { Failure: { Retryable: true } failure } when call.HasFallback:
+                    failures.Handled(failure);
+                    throw new RouteUnavailableException(failure.Detail ?? failure.Code);
+                case GateVerdict.Refuse { Failure: { Code: ReasonCode.CircuitOpen } open }
+                    when call.Intent is { Tool.FailsFast: true, IsAnnounced: false }:
+                    await ledger.IntendAsync(call.Intent, Intention(call.Intent), redeems: false);
+                    var refused = new CallVerdict(Certain: true, Retryable: false, open.Code, open.Detail);
+                    await ledger.SettleAsync(call.Intent, journal.Outcome(call.Intent, EffectStatus.Failed, refused));
+                    return false;
                 case GateVerdict.Suspend suspend:
                     throw new SuspendSignal(suspend.Wait);
                 case GateVerdict.Refuse { Failure.RetryAfter: not null } when call is { Intent.Tool.FailsFast: true, Known.Code: { } code }:
@@ -118,6 +135,9 @@ internal sealed class EffectCalls(
             KeyHeader = intent.Tool.KeyHeader,
             ThrowIfLost = journal.ThrowIfLost,
             Outer = EffectScope.Current,
+            Backend = planned.Guard?.Name,
+            Route = intent.Model?.Route.Index,
+            OnRateLimit = intent.Model is not null && planned.Permit is { } permit ? permit.Refused : null,
             IsRepeatable = intent.Tool.Class is EffectClass.Pure or EffectClass.Idempotent or EffectClass.Keyed,
         };
         var returned = false;

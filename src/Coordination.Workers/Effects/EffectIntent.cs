@@ -92,5 +92,25 @@ internal sealed record EffectIntent
 /// <param name="Provider">The SDK's name for the provider.</param>
 /// <param name="MaxOutputTokens">The limit on the output, if the caller has set one.</param>
 /// <param name="Price">The price that the caller has passed, if any.</param>
-/// <param name="PromptBytes">Measures the prompt, which only a budget needs.</param>
-internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes);
+/// <param name="PromptBytes">Measures the prompt, which only a budget or a limit on tokens needs.</param>
+internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes)
+{
+    /// <summary>Without a limit, an answer is expected to have this many tokens. A limit per minute is corrected by the real usage afterwards.</summary>
+    private const int UsualOutput = 500;
+
+    public CallRoute Route { get; init; } = new(0, null, null, HasFallback: false, null);
+
+    /// <summary>The estimate for a limit on tokens per minute.</summary>
+    public long LikelyTokens => PromptBytes() / 4 + Math.Clamp(MaxOutputTokens ?? UsualOutput, 0, UsualOutput);
+}
+
+/// <summary>Where one try of a model call goes.</summary>
+/// <param name="Index">The model's position in its chain.</param>
+/// <param name="Backend">The declared backend that the model names, if any.</param>
+/// <param name="Endpoint">The name under which its limit is learned otherwise.</param>
+/// <param name="HasFallback">Whether another model can answer instead.</param>
+/// <param name="Verdicts">Set if a check will judge the answer. It takes the callback for the verdict.</param>
+internal sealed record CallRoute(int Index, string? Backend, string? Endpoint, bool HasFallback, Action<Action<bool?>>? Verdicts);
+
+/// <summary>Tells a chain of models to try its next one. It never reaches an agent.</summary>
+internal sealed class RouteUnavailableException(string cause) : Exception(cause);

@@ -49,6 +49,10 @@ internal sealed class EffectSession
 
     public ModelKeys ModelKeys { get; }
 
+    public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
+
+    public bool IsVote => settings.Command is VoteCommand;
+
     public TakenValues Values { get; }
 
     public Checkpoints Kept { get; }
@@ -86,7 +90,17 @@ internal sealed class EffectSession
     public Task FlushAsync() => journal.FlushAsync();
 
     /// <inheritdoc cref="StepBackoff.After"/>
-    public Wait.Backoff? BackoffAfter(Exception error, AgentOptions options) => StepBackoff.After(error, options, settings, journal.Now);
+    public Wait.Timed? BackoffAfter(Exception error, AgentOptions options) => StepBackoff.After(error, options, settings, journal.Now);
+
+    /// <summary>Marks the step as degraded, because a fallback has answered instead of the given backend.</summary>
+    public void FellBack(string? backend, string lacking, string? cause, bool isFresh)
+    {
+        Failures.Degraded(lacking, cause);
+        if (isFresh)
+        {
+            settings.Backends?.Metrics.FellBack(backend ?? "unnamed", settings.AgentType);
+        }
+    }
 
     public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
         SuspendableAsync(async () =>

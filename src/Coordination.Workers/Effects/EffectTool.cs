@@ -57,7 +57,10 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// <summary>The ballot policy under which the decision must be made; null accepts any policy of a sufficient tier.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>The system that the tool calls. Tools with the same backend share a retry budget. The default is the tool's name.</summary>
+    /// <summary>
+    /// The system that the tool calls. Tools with the same backend share a retry budget and, once the backend is declared with <c>services.AddBackend</c>, its
+    /// limits and its circuit breaker. The default is the tool's name.
+    /// </summary>
     public string Backend
     {
         get => backend ?? Name;
@@ -81,6 +84,9 @@ public sealed record EffectTool(string Name, EffectClass Class = EffectClass.Irr
     /// instead.
     /// </summary>
     internal bool FailsFast { get; init; }
+
+    /// <summary>Only for such a tool does a worker look for an operator's declaration.</summary>
+    internal bool NamesBackend => backend is not null;
 
     private const int UsualCalls = 3;
     private const int MostOfAll = 100;

@@ -24,19 +24,24 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
 
     /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
     /// <param name="hash">The prompt's hash.</param>
-    /// <param name="to">The model that the call addresses.</param>
+    /// <param name="to">The model that the call addresses, and its fallbacks.</param>
     /// <param name="legacyOnly">The hash is of the prompt as an earlier release built it.</param>
-    public ModelKey? TakeRecorded(string hash, ModelAddress to, bool legacyOnly = false)
+    public ModelKey? TakeRecorded(string hash, List<ModelAddress> to, bool legacyOnly = false)
     {
         lock (gate)
         {
             var records = InOrder(hash)
                 .FindAll(call =>
-                    !taken.Contains(call.Key) && (!legacyOnly || IsLegacy(call)) && IsSameModel(call, to) && IsSameScope(call)
+                    !taken.Contains(call.Key)
+                    && (!legacyOnly || IsLegacy(call))
+                    && to.Exists(one => IsSameModel(call, one))
+                    && IsSameScope(call)
                 );
             var found =
-                records.Find(call => !unanswered.ContainsKey(call.Key) && IsSameEndpoint(call, to))
-                ?? records.Find(call => unanswered.GetValueOrDefault(call.Key) == to)
+                records.Find(call =>
+                    !unanswered.ContainsKey(call.Key) && to.Exists(one => IsSameModel(call, one) && IsSameEndpoint(call, one))
+                )
+                ?? records.Find(call => unanswered.TryGetValue(call.Key, out var asked) && to.Contains(asked))
                 // Workers may reach one model through different endpoints. Its response counts for all of them, and its failure does not.
                 ?? records.Find(call => call.Status == EffectStatus.Succeeded);
             return found is not null && taken.Add(found.Key) ? new ModelKey(found.Key, hash) : null;

@@ -9,7 +9,7 @@ internal static class StepBackoff
     /// Returns the backoff if a call may be retried later, or if a target refused the agent's own request with <c>Retry-After</c>; null if the step
     /// has failed. A compensation never backs off here: the run must learn of its failure, because the run does not delay its end for it.
     /// </summary>
-    public static Wait.Backoff? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
+    public static Wait.Timed? After(Exception error, AgentOptions options, SessionSettings settings, DateTimeOffset now)
     {
         if (settings.Command.Compensating)
         {
@@ -27,8 +27,8 @@ internal static class StepBackoff
                 RetryAfterHints.Left + RetryDelays.After((int)Math.Min(settings.Epoch, 30), null, settings.Jitter()),
                 "a service that it calls asked it to retry later"
             );
-        return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline)
-            ? null
+        return pause is not { } wait || (settings.DeadlineIsOfRun && now + wait >= settings.Deadline) ? null
+            : BackoffIn(error)?.Obstacle is { } obstacle ? new Wait.Backend(now + wait, obstacle)
             : new Wait.Backoff(now + wait, why);
     }
 

@@ -132,6 +132,23 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
         journal.AddLater(journal.Decision(MissingSaid, journal.Sealed(what)) with { Code = failure?.Code ?? ReasonCode.Degraded });
     }
 
+    /// <summary>Records what the result lacks although no call has failed for the agent. Only the first cause of each lack is kept.</summary>
+    public void Degraded(string what, string? cause)
+    {
+        var text = Text.Bounded($"{what}: {cause}", 500);
+        lock (gate)
+        {
+            if (missing.Count >= MostMissing || missing.Exists(known => known.StartsWith(what, StringComparison.Ordinal)))
+            {
+                return;
+            }
+
+            missing.Add(text);
+        }
+
+        journal.AddLater(journal.Decision(MissingSaid, text) with { Code = ReasonCode.Degraded });
+    }
+
     /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or it has become another call's failure.</summary>
     public void Handled(EffectFailure failure)
     {

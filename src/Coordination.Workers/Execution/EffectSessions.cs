@@ -20,6 +20,8 @@ internal sealed class EffectSessions(
     AnsweringModels models,
     KnownBudgets known,
     Charges charges,
+    BackendSync backends,
+    BackendMetrics backendMetrics,
     TimeProvider time,
     Func<double> jitter,
     ILoggerFactory loggers
@@ -54,6 +56,7 @@ internal sealed class EffectSessions(
                 Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
                 Gates = [budget],
                 Spending = budget,
+                Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),
                 Budgets = budgets,
                 Times = times,
                 Metrics = metrics,

@@ -18,7 +18,7 @@ internal sealed class WorkerHealth(
         var data = agents.ToDictionary(
             agent => agent.Type,
             object (agent) =>
-                $"{agent.Slots.Count - agent.Slots.Free} of {agent.Slots.Count} slots taken"
+                $"{agent.Slots.Occupied} of {agent.Slots.Count} slots taken"
                 + (agent.Slots.Hanging > 0 ? $", {agent.Slots.Hanging} by attempts that ignore cancellation" : ""),
             StringComparer.Ordinal
         );

@@ -57,6 +57,9 @@ public sealed class EffectFailure : Exception
     /// <summary>The key of the effect that failed.</summary>
     internal string? Key { get; init; }
 
+    /// <summary>The backend that the step will wait for, if the agent lets this failure propagate.</summary>
+    internal BackendObstacle? Obstacle { get; set; }
+
     /// <summary>Returns the failure as a tool result for a model: <c>{code, retryable, retryAfterMs, detail, stillWorks}</c>.</summary>
     public object ToModel() =>
         new

@@ -1,6 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -27,6 +25,12 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
 
     private async Task<ChatResponse> AnswerAsync(IList<ChatMessage> prompt, ChatOptions? options, CancellationToken cancellationToken)
     {
+        // Ask<T> applies the client's check together with its own.
+        if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)
+        {
+            return await new AnswerCheck(session, this).AskAsync(prompt, JudgeAsync, "Answer again.");
+        }
+
         var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken);
         if (session.Models.HasUnanswered)
         {
@@ -34,6 +38,17 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         }
 
         return response;
+
+        async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> asked)
+        {
+            var (answer, _) = await CallAsync(asked, options, legacyFormat: null, cancellationToken);
+            var isFinal = !answer.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>().Any();
+            return (
+                answer,
+                isFinal,
+                isFinal && ProblemOf(answer) is { } problem ? AnswerCheck.Incomplete(answer) ?? new Rejection(problem) : null
+            );
+        }
     }
 
     public override async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
@@ -65,91 +80,16 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         session.Suspension.ThrowIfRaised();
         session.Swallowed.ThrowIfToldIn(prompt);
         session.Models.ThrowIfWasteful();
-        var known = InnerClient.GetService<ChatClientMetadata>();
-        var to = ModelAddress.Of(options?.ModelId ?? known?.DefaultModelId, known?.ProviderName, known?.ProviderUri);
-        var basic = PromptHash.Basic(prompt, options);
-        var hash = PromptHash.Of(basic, options);
-        var recorded = session.ModelKeys.TakeRecorded(hash, to);
-        var legacy = recorded is null ? TakeLegacy(prompt, options, legacyFormat, to) : null;
-        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
-        var intent = session.ModelIntent(key, to.Backend, ArgumentsOf(to, basic)) with
+        var tries = new ModelTries(session, InnerClient, prompt, options, ModelRoute.Of(InnerClient, options, price))
         {
-            Cancellation = cancellationToken,
-            Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, price, () => PromptSize.Of(prompt, options)),
+            Check = AnswerCheck.Current(this),
         };
-        try
-        {
-            ChatResponse? fresh = null;
-            var answer = await session.PerformAsync(
-                intent,
-                async (_, token) => RecordedResponse.Write(fresh = await base.GetResponseAsync(prompt, options, token)),
-                probe: null,
-                new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, to))
-            );
-            return (RecordedResponse.Read(answer, fresh), legacy is not null);
-        }
-        catch (Exception error)
-        {
-            session.ModelKeys.Release(key, to);
-            if (error is EffectFailure failure)
-            {
-                session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
-            }
-
-            throw;
-        }
+        return await tries.CallAsync(legacyFormat, cancellationToken);
     }
+
+    /// <summary>Applies the check that the client has got from <c>WithCheck</c>, if any.</summary>
+    public string? ProblemOf(ChatResponse response) =>
+        InnerClient.GetService<CheckedChatClient>()?.Check(response) is { } problem ? Text.Bounded(problem, 500) : null;
 
     protected override void Dispose(bool disposing) => base.Dispose(disposing && OwnsInner);
-
-    private ModelKey? TakeLegacy(IList<ChatMessage> prompt, ChatOptions? options, Func<ChatResponseFormat>? format, ModelAddress to)
-    {
-        if (!session.ModelKeys.HasLegacyCalls)
-        {
-            return null;
-        }
-
-        if (format is not null)
-        {
-            options = options!.Clone();
-            options.ResponseFormat = format();
-        }
-
-        return LegacyPrompts.Find(prompt, options, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, to, legacyOnly: true));
-    }
-
-    /// <summary>Builds the intent's arguments. The address comes first and stays even if the prompt is too long, because stops match on it.</summary>
-    private byte[] ArgumentsOf(ModelAddress to, JsonObject prompt)
-    {
-        var args = to.ToJson();
-        var address = JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);
-        if (!session.KeepsPrompts)
-        {
-            return address;
-        }
-
-        args["prompt"] = prompt;
-        return JsonSerializer.SerializeToUtf8Bytes(args) is { Length: <= EffectCalls.MostArgs } whole ? whole : address;
-    }
-
-    /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>
-    private JournalRecord WithUsage(JournalRecord record, ChatResponse response, ModelAddress to)
-    {
-        record = record with { Model = Text.Bounded(response.ModelId ?? "", 100) };
-        if (response.Usage is not { } usage || usage is { InputTokenCount: null, OutputTokenCount: null })
-        {
-            return record;
-        }
-
-        // Cached tokens are counted within the input, and reasoning within the output. Anthropic reports what it writes to its cache separately.
-        var (input, output) = (usage.InputTokenCount ?? 0, usage.OutputTokenCount ?? 0);
-        var written = usage.AdditionalCounts?.GetValueOrDefault("CacheCreationInputTokens") ?? 0;
-        var known = price ?? session.Spending?.PriceOf(to.Model, to.Provider) ?? session.Spending?.PriceOf(response.ModelId, to.Provider);
-        return record with
-        {
-            InputTokens = input,
-            OutputTokens = output,
-            CostMicroUsd = known?.Of(input, usage.CachedInputTokenCount ?? 0, output, written),
-        };
-    }
 }

@@ -3,10 +3,7 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
 
-/// <summary>
-/// Asks a model for a typed value, and validates the response with the schema, the data annotations and the agent's check. A rejected response gets
-/// one repair prompt. A truncated, filtered or refused one gets none, because the same request would end the same way.
-/// </summary>
+/// <summary>Asks a model for a typed value, and validates the response with the schema, the data annotations and the agent's checks.</summary>
 internal static class ModelQuestion
 {
     private const string NotJson = "It is not JSON.";
@@ -22,8 +19,12 @@ internal static class ModelQuestion
     {
         options = options?.Clone() ?? new ChatOptions();
         options.ResponseFormat = StructuredOutput<T>.Format;
-        var prompt = new List<ChatMessage>(messages);
-        for (var repaired = false; ; repaired = true)
+        var below = client.GetService<JournaledChatClient>();
+        var value = default(T);
+        await new AnswerCheck(session, below).AskAsync(messages, JudgeAsync, "Answer again, with nothing but JSON of the given schema.");
+        return value!;
+
+        async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> prompt)
         {
             var (response, isLegacy) = client is JournaledChatClient journaled
                 ? await journaled.CallAsync(prompt, options, LegacyPrompts.FormatOf<T>, cancellationToken)
@@ -32,31 +33,11 @@ internal static class ModelQuestion
             var (json, rules) = isLegacy
                 ? (Parse(response.Text), ReadRules.Legacy)
                 : (StructuredOutput<T>.ValueIn(response), ReadRules.WholeGraph);
-            var problem = Read(json, rules, check, out var value);
-            var cause = problem is null || isLegacy ? null : CauseOf(response);
-            session.Models.Judged(response.Usage, cause?.Detail ?? problem);
-            if (problem is null)
-            {
-                if (session.Models.HasUnanswered)
-                {
-                    session.Models.Answered(PromptHash.OfMessages(messages));
-                }
-
-                return value!;
-            }
-
-            if (repaired || cause is not null)
-            {
-                throw session.Models.Rejected(PromptHash.OfMessages(messages), cause?.Detail ?? problem, cause?.Code);
-            }
-
-            prompt.AddRange(response.Messages);
-            // Part of journal keys: rewording it makes a resumed step ask its model again.
-            prompt.Add(
-                new ChatMessage(
-                    ChatRole.User,
-                    $"This answer was refused: {problem} Answer again, with nothing but JSON of the given schema."
-                )
+            var problem = Read(json, rules, check, out value) ?? below?.ProblemOf(response);
+            return (
+                response,
+                true,
+                problem is null ? null : (isLegacy ? null : AnswerCheck.Incomplete(response)) ?? new Rejection(problem)
             );
         }
     }
@@ -80,25 +61,5 @@ internal static class ModelQuestion
         {
             return null;
         }
-    }
-
-    /// <summary>Returns why the provider's response is incomplete; null if the provider reports no problem.</summary>
-    private static (string Code, string Detail)? CauseOf(ChatResponse response)
-    {
-        var error = response.Messages.SelectMany(message => message.Contents).OfType<ErrorContent>().FirstOrDefault();
-        return response.FinishReason == ChatFinishReason.Length
-                ? (
-                    "length",
-                    "The answer was truncated at the output token limit (finish reason length). Raise ChatOptions.MaxOutputTokens or ask for less."
-                )
-            : error?.ErrorCode == "Refusal" ? ("refusal", "The model refused to answer (refusal).")
-            : response.FinishReason == ChatFinishReason.ContentFilter
-                ? (
-                    "content_filter",
-                    "The model refused to answer, or the provider's content filter stopped it (finish reason content_filter)."
-                )
-            : ProviderErrors.IsCode(error?.ErrorCode)
-                ? (error!.ErrorCode!, $"The provider reported an error instead of an answer ({error.ErrorCode}).")
-            : null;
     }
 }

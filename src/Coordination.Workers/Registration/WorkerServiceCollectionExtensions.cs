@@ -66,6 +66,33 @@ public static class WorkerServiceCollectionExtensions
     public static IServiceCollection AddModelPrice(this IServiceCollection services, string model, ModelPrice price) =>
         services.AddSingleton(new PriceInCode(BudgetArguments.PricedModel(model, price), price));
 
+    /// <summary>
+    /// Declares a backend: a provider account or a service, with limits and a circuit breaker that all workers of this team share. It covers the models marked with
+    /// <c>AtBackend(name)</c> and the tools whose <see cref="EffectTool.Backend"/> is <paramref name="name"/>.
+    /// </summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="name">1 to 100 printable characters.</param>
+    /// <param name="configure">Sets limits. Without any, the concurrency is learned from the backend's refusals.</param>
+    /// <exception cref="ArgumentException">The name or a limit is not valid, or the name was declared before.</exception>
+    public static IServiceCollection AddBackend(this IServiceCollection services, string name, Action<BackendOptions>? configure = null)
+    {
+        var options = new BackendOptions();
+        configure?.Invoke(options);
+        var settings = new BackendSettings
+        {
+            Concurrency = options.MaxConcurrency,
+            CallsPerMinute = options.CallsPerMinute,
+            TokensPerMinute = options.TokensPerMinute,
+            SlowAfter = options.SlowAfter,
+        };
+        return settings.Problem(name) is { } problem ? throw new ArgumentException(problem, nameof(name))
+            : services.Any(service =>
+                service.ServiceType == typeof(BackendInCode) && ((BackendInCode)service.ImplementationInstance!).Name == name
+            )
+                ? throw new ArgumentException($"Backend '{name}' is already declared.", nameof(name))
+            : services.AddSingleton(new BackendInCode(name, settings));
+    }
+
     /// <summary>Configures the leases, polling, shutdown and retention of this worker process.</summary>
     public static IServiceCollection ConfigureWorkers(this IServiceCollection services, Action<WorkerOptions> configure) =>
         services.Configure(configure);
@@ -134,6 +161,9 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<AnsweringModels>();
         services.AddSingleton<Charges>();
         services.AddSingleton<KnownBudgets>();
+        services.AddSingleton<BackendStore>();
+        services.AddSingleton<BackendMetrics>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<BackendSync>(provider, (Func<double>)Random.Shared.NextDouble));
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<EffectSessions>(provider, (Func<double>)Random.Shared.NextDouble)
         );

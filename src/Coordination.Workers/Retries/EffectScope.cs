@@ -32,6 +32,18 @@ internal sealed class EffectScope
     /// <summary>The call within which this one is made.</summary>
     public EffectScope? Outer { get; init; }
 
+    /// <summary>The backend whose permit the call holds, if any.</summary>
+    public string? Backend { get; init; }
+
+    /// <summary>For a model call, the position in its chain of the model to ask.</summary>
+    public int? Route { get; init; }
+
+    /// <summary>Hears of every HTTP 429 inside the call, with its <c>Retry-After</c>.</summary>
+    public Action<TimeSpan?>? OnRateLimit { get; init; }
+
+    /// <summary>Whether this call or one that encloses it holds a permit of the backend.</summary>
+    public bool Holds(string backend) => Backend == backend || Outer?.Holds(backend) is true;
+
     /// <summary>The keys of this call and of all calls that enclose it, innermost first.</summary>
     public IEnumerable<string> Keys => Outer is null ? [Key] : Outer.Keys.Prepend(Key);
 

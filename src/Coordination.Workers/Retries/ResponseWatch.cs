@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Reflection;
 
 namespace Coordination.Workers;
@@ -39,6 +40,11 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
                 break;
             case { } refused:
                 RetryAfterHints.Observe(refused.Headers);
+                if (refused.StatusCode == HttpStatusCode.TooManyRequests)
+                {
+                    EffectScope.Current?.OnRateLimit?.Invoke(RetryAfterHints.Of(refused.Headers));
+                }
+
                 break;
         }
     }

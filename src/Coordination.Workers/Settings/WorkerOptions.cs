@@ -29,6 +29,12 @@ public sealed class WorkerOptions
     public TimeSpan OutageAllowance { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
+    /// Whether workers learn and share the limit of an undeclared model endpoint from its first HTTP 429, so that calls wait for it instead of failing. Declared
+    /// backends always do.
+    /// </summary>
+    public bool LearnRateLimits { get; set; } = true;
+
+    /// <summary>
     /// How many workers may be lost while executing the same attempt before it fails instead of being taken over again. This keeps an attempt that
     /// crashes its process from crashing every worker. 1 to 1,000.
     /// </summary>

@@ -38,6 +38,10 @@ internal abstract record Wait(string Reason, string For)
     internal sealed record Backoff(DateTimeOffset Until, string Cause)
         : Timed(WaitReason.Backoff, $"the end of a backoff at {Until:u}: {Cause}", Until);
 
+    /// <summary>A backend takes no call now.</summary>
+    internal sealed record Backend(DateTimeOffset Until, BackendObstacle Obstacle)
+        : Timed(WaitReason.Backend, $"backend '{Obstacle.Name}', which {Obstacle.Cause}", Until);
+
     /// <summary>The end of any of these child runs wakes the step.</summary>
     internal sealed record ChildRuns(IReadOnlyList<string> Names)
         : Wait(WaitReason.ChildRuns, Names is [var name] ? $"run '{name}'" : $"{Names.Count} runs: {string.Join(", ", Names)}")

@@ -72,6 +72,9 @@ internal sealed class RunWork
         services.AddSingleton<JournalStore>();
         services.AddSingleton<Charges>();
         services.AddSingleton<KnownBudgets>();
+        services.AddSingleton<BackendStore>();
+        services.AddSingleton<BackendMetrics>();
+        services.AddSingleton<BackendSync>();
         services.AddSingleton<PriceClient>();
         services.AddSingleton<JournalReader>();
         services.AddSingleton<EffectStore>();

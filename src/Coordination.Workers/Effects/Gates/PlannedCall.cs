@@ -1,3 +1,5 @@
+using Coordination.Contracts;
+
 namespace Coordination.Workers;
 
 /// <summary>A call that is about to be made, if every gate admits it. It describes tools and models alike, without the types of any SDK.</summary>
@@ -15,6 +17,25 @@ internal sealed record PlannedCall(EffectIntent Intent, EffectState? Known)
 
     /// <summary>The call's outcome, once it is recorded.</summary>
     public JournalRecord? Outcome { get; set; }
+
+    /// <summary>The backend that admits the call; null if none does.</summary>
+    public LocalBackend? Guard { get; init; }
+
+    /// <summary>The call's permit at that backend, once it has one.</summary>
+    public BackendPermit? Permit { get; set; }
+
+    /// <summary>Whether another model can answer instead.</summary>
+    public bool HasFallback => Model is { Route.HasFallback: true };
+
+    /// <summary>Whether the backend already paces this retry, by its limit, its breaker or the slow start after it. The retry budget then has nothing to add.</summary>
+    public bool IsPaced =>
+        Guard is { Grant: var grant } backend
+        && Known is not null
+        && (
+            (Known is { Status: EffectStatus.NotDone, Code: ReasonCode.RateLimited } && !backend.IsDown)
+            || grant.IsOpenByErrors
+            || Known.CalledAt < grant.RecoveredAt
+        );
 
     public int Number => (Known?.Calls ?? 0) + 1;
 

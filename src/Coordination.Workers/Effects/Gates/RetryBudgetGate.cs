@@ -13,7 +13,7 @@ internal sealed class RetryBudgetGate(SessionSettings settings, StepFailures fai
         {
             settings.Budgets.First(call.Backend);
         }
-        else if (!await settings.Budgets.TryTakeAsync(call.Backend, cancellationToken))
+        else if (!call.IsPaced && !await settings.Budgets.TryTakeAsync(call.Backend, cancellationToken))
         {
             var detail = $"'{call.Backend}' fails for everybody: retries are limited to a tenth of the calls.";
             var pause = UntilBudget * (1 + settings.Jitter());

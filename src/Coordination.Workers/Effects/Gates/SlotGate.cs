@@ -13,12 +13,18 @@ internal sealed class SlotGate(SessionSettings settings, StepJournal journal, St
     public ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         var pause = call.PauseFrom(journal.Now);
-        return ValueTask.FromResult(
-            pause > (settings.HasSlot ? WithSlot : InTests)
-                ? new GateVerdict.Refuse(
-                    failures.Of(call.Intent, call.Known?.Code ?? ReasonCode.RateLimited, retryable: true, pause, call.Known?.Detail)
-                )
-                : GateVerdict.Admitted
-        );
+        if (pause <= (settings.HasSlot ? WithSlot : InTests))
+        {
+            return ValueTask.FromResult(GateVerdict.Admitted);
+        }
+
+        var failure = failures.Of(call.Intent, call.Known?.Code ?? ReasonCode.RateLimited, retryable: true, pause, call.Known?.Detail);
+        if (call.Guard is { IsDeclared: true, IsPaused: true } backend)
+        {
+            failure.Obstacle = new BackendObstacle(backend.Name, BackendObstacle.Pause);
+            backend.Suspended(settings.Backends!.Step, pause);
+        }
+
+        return ValueTask.FromResult<GateVerdict>(new GateVerdict.Refuse(failure));
     }
 }

@@ -5,7 +5,17 @@ internal sealed class Slots(int count) : IDisposable
 {
     private readonly SemaphoreSlim free = new(count, count);
 
+    private readonly Lock gate = new();
+
+    /// <summary>How many slots each backend lets the agent type occupy, and how many are withheld for that reason.</summary>
+    private readonly Dictionary<string, int> caps = new(StringComparer.Ordinal);
+    private int withheld;
+
     public int Count { get; } = count;
+
+    public int Occupied => Count - Free - Volatile.Read(ref withheld);
+
+    private int ToWithhold => caps.Count == 0 ? 0 : Count - caps.Values.Min();
 
     public int Free => free.CurrentCount;
 
@@ -45,7 +55,43 @@ internal sealed class Slots(int count) : IDisposable
 
     public bool TryTake() => free.Wait(TimeSpan.Zero);
 
-    public void Release() => free.Release();
+    public void Release()
+    {
+        lock (gate)
+        {
+            if (withheld < ToWithhold)
+            {
+                withheld++;
+            }
+            else
+            {
+                free.Release();
+            }
+        }
+    }
+
+    /// <summary>Lets only so many more steps start than run now, which may be negative, but at least one run. Null ends this backend's throttle.</summary>
+    public void Throttle(string backend, int? more)
+    {
+        lock (gate)
+        {
+            caps.Remove(backend);
+            if (Occupied + more is { } cap)
+            {
+                caps[backend] = Math.Clamp(cap, 1, Count);
+            }
+
+            for (; withheld > ToWithhold; withheld--)
+            {
+                free.Release();
+            }
+
+            while (withheld < ToWithhold && TryTake())
+            {
+                withheld++;
+            }
+        }
+    }
 
     public void Dispose() => free.Dispose();
 }

@@ -1,0 +1,95 @@
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>Lists, configures and resets backends. It needs an operator's login, not a team's. Workers apply a change within a second.</summary>
+internal sealed class BackendAdmin(IUnitOfWorkFactory units)
+{
+    private const int MaxListed = 2_000;
+
+    private readonly SqlDialect sql = units.Dialect;
+    private readonly string backends = units.Dialect.Table("backend");
+    private readonly string states = units.Dialect.Table("backend_state");
+
+    /// <summary>Lists one entry for each backend and team that has used it within 7 days, and one for each configured backend that none has used.</summary>
+    public Task<IReadOnlyList<BackendStatus>> ListAsync(CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT n.name, s.team, s.state, b.settings, b.changed_by, {sql.Now}
+                FROM (SELECT name FROM {backends} UNION SELECT name FROM {states} WHERE changed_at > (SELECT {sql.NowPlus("@age")})) n
+                LEFT JOIN {backends} b ON b.name = n.name LEFT JOIN {states} s ON s.name = n.name AND s.changed_at > (SELECT {sql.NowPlus(
+                    "@age"
+                )})
+                ORDER BY n.name, s.team LIMIT {MaxListed}
+                """,
+                ("age", -(long)TimeSpan.FromDays(7).TotalMilliseconds, ColumnKind.Int64)
+            ),
+            row =>
+                BackendStatus.Of(
+                    row.GetString(0),
+                    row.IsDBNull(1) ? null : row.GetString(1),
+                    row.IsDBNull(2) ? new BackendState() : BackendJson.State(row.GetString(2)),
+                    sql.ReadTime(row, 5)
+                ) with
+                {
+                    Set = row.IsDBNull(3) ? null : BackendJson.Settings(row.GetString(3)),
+                    SetBy = row.IsDBNull(4) ? null : row.GetString(4),
+                },
+            cancellationToken
+        );
+
+    /// <summary>Declares a backend or changes its settings, in the caller's transaction. Concurrent changes apply one after the other.</summary>
+    /// <exception cref="ArgumentException">The name or a changed setting is invalid.</exception>
+    public async Task<BackendSettings> SetAsync(
+        IUnitOfWork work,
+        string name,
+        Func<BackendSettings, BackendSettings> change,
+        string by,
+        CancellationToken cancellationToken
+    )
+    {
+        Checked(new BackendSettings());
+        var stored = await work.QueryAsync(
+            new Statement(
+                $"""
+                INSERT INTO {backends} (name, settings, changed_at, changed_by) VALUES (@name, @none, {sql.Now}, @by)
+                ON CONFLICT (name) DO UPDATE SET changed_at = excluded.changed_at, changed_by = excluded.changed_by RETURNING settings
+                """,
+                ("name", name, ColumnKind.Text),
+                ("none", "{}", ColumnKind.Text),
+                ("by", BudgetArguments.Person(by), ColumnKind.Text)
+            ),
+            row => BackendJson.Settings(row.GetString(0)),
+            cancellationToken
+        );
+        var settings = Checked(change(stored[0]));
+        work.Execute(
+            new Statement(
+                $"UPDATE {backends} SET settings = @settings WHERE name = @name",
+                ("name", name, ColumnKind.Text),
+                ("settings", BackendJson.Write(settings), ColumnKind.Text)
+            )
+        );
+        return settings;
+
+        BackendSettings Checked(BackendSettings settings) =>
+            settings.Problem(name) is { } problem ? throw new ArgumentException(problem, nameof(name)) : settings;
+    }
+
+    /// <summary>Removes the operator's settings, in the caller's transaction. Returns false if there are none.</summary>
+    public Task<bool> RemoveAsync(IUnitOfWork work, string name, CancellationToken cancellationToken) =>
+        DeleteAsync(work, backends, name, cancellationToken);
+
+    /// <summary>Forgets every team's learned limit, pause and breakers, in the caller's transaction. Returns false if no worker has used the backend.</summary>
+    public Task<bool> ResetAsync(IUnitOfWork work, string name, CancellationToken cancellationToken) =>
+        DeleteAsync(work, states, name, cancellationToken);
+
+    private static async Task<bool> DeleteAsync(IUnitOfWork work, string table, string name, CancellationToken cancellationToken) =>
+        await work.QueryAsync(
+            new Statement($"DELETE FROM {table} WHERE name = @name RETURNING 1", ("name", name, ColumnKind.Text)),
+            _ => 1,
+            cancellationToken
+        )
+            is [_, ..];
+}

@@ -1,0 +1,192 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>One journaled call of a model or a chain. All its tries share one key, and each try's intent names the model that it addresses.</summary>
+internal sealed class ModelTries(
+    EffectSession session,
+    IChatClient inner,
+    IList<ChatMessage> prompt,
+    ChatOptions? options,
+    List<ModelRoute> routes
+)
+{
+    /// <summary>The member of an intent's arguments that says why a fallback was asked.</summary>
+    private const string Cause = "fallbackCause";
+
+    /// <summary>The check that will judge the answer, if any.</summary>
+    public AnswerCheck? Check { get; init; }
+
+    /// <inheritdoc cref="JournaledChatClient.CallAsync"/>
+    public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
+        Func<ChatResponseFormat>? legacyFormat,
+        CancellationToken cancellationToken
+    )
+    {
+        var (usable, cause) = Usable();
+        var basic = PromptHash.Basic(prompt, options);
+        var hash = PromptHash.Of(basic, options);
+        var recorded = session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]);
+        var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
+        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
+        for (var next = 0; ; next++)
+        {
+            var route = usable[next];
+            try
+            {
+                var (response, isFresh) = await TryAsync(
+                    key,
+                    route,
+                    next + 1 < usable.Count,
+                    ArgumentsOf(route, cause, basic),
+                    cancellationToken
+                );
+                Answered(response, session.Find(key.Value)?.Args, usable, isFresh);
+                return (response, legacy is not null);
+            }
+            catch (RouteUnavailableException unavailable)
+            {
+                cause ??= unavailable.Message;
+            }
+            catch (Exception error)
+            {
+                session.ModelKeys.Release(key, route.To);
+                if (error is EffectFailure failure)
+                {
+                    session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
+                }
+
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Returns the models that may answer, and why the first of the chain may not.</summary>
+    private (List<ModelRoute> Routes, string? Cause) Usable()
+    {
+        // A voter's model is part of the ballot's policy.
+        if (routes.Count == 1 || session.IsVote)
+        {
+            return (routes[..1], null);
+        }
+
+        var continued = session.Conversations.Continued(prompt, options);
+        var own = Math.Max(0, routes.FindIndex(route => route.To == continued?.Model));
+        var (from, cause) = Check?.From is { } checkedFrom && checkedFrom.Index > own ? checkedFrom : (own, continued?.Cause);
+        // Only its provider has a stored conversation.
+        return options?.ConversationId is null ? (routes[from..], cause) : ([routes[own]], continued?.Cause);
+    }
+
+    private async Task<(ChatResponse Response, bool IsFresh)> TryAsync(
+        ModelKey key,
+        ModelRoute route,
+        bool hasFallback,
+        byte[] arguments,
+        CancellationToken cancellationToken
+    )
+    {
+        var to = route.To;
+        var intent = session.ModelIntent(key, to.Backend, arguments) with
+        {
+            Cancellation = cancellationToken,
+            Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(prompt, options))
+            {
+                Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo),
+            },
+        };
+        var sent = routes.Count == 1 ? prompt : session.Conversations.For(to, route.Index == 0, prompt);
+        ChatResponse? fresh = null;
+        var answer = await session.PerformAsync(
+            intent,
+            async (_, token) => RecordedResponse.Write(fresh = await inner.GetResponseAsync(sent, options, token)),
+            probe: null,
+            new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
+        );
+        return (RecordedResponse.Read(answer, fresh), fresh is not null);
+    }
+
+    /// <summary>The recorded intent says which model has answered and why, so a replay reports the same.</summary>
+    private void Answered(ChatResponse response, byte[]? arguments, List<ModelRoute> usable, bool isFresh)
+    {
+        if (routes.Count == 1)
+        {
+            return;
+        }
+
+        var address = ModelAddress.In(arguments);
+        var cause = arguments is null ? null : JsonNode.Parse(arguments)?[Cause]?.GetValue<string>();
+        var candidates = usable.FindAll(route => (route.Index > 0) == (cause is not null));
+        var route = candidates.Find(one => one.To == address) ?? candidates.Find(one => one.To.Model == address?.Model) ?? usable[0];
+        session.Conversations.Note(response, new Conversations.Origin(route.To, cause));
+        Check?.AnsweredBy(route.Index, route != usable[^1], cause);
+        if (route.Index > 0)
+        {
+            session.FellBack(
+                routes[0].Backend ?? routes[0].Endpoint,
+                $"an answer from {routes[0].Name} (fallback model {route.Name} answered)",
+                cause,
+                isFresh
+            );
+        }
+    }
+
+    private ModelKey? TakeLegacy(Func<ChatResponseFormat>? format, ModelAddress to)
+    {
+        if (!session.ModelKeys.HasLegacyCalls)
+        {
+            return null;
+        }
+
+        var asked = options;
+        if (format is not null)
+        {
+            asked = options!.Clone();
+            asked.ResponseFormat = format();
+        }
+
+        return LegacyPrompts.Find(prompt, asked, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, [to], legacyOnly: true));
+    }
+
+    /// <summary>Builds the intent's arguments. The address comes first and stays even if the prompt is too long, because stops match on it.</summary>
+    private byte[] ArgumentsOf(ModelRoute route, string? cause, JsonObject basic)
+    {
+        var args = route.To.ToJson();
+        if (route.Index > 0)
+        {
+            args[Cause] = Text.Bounded(cause ?? "", 300);
+        }
+
+        var address = JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);
+        if (!session.KeepsPrompts)
+        {
+            return address;
+        }
+
+        args["prompt"] = basic.Parent is null ? basic : basic.DeepClone();
+        return JsonSerializer.SerializeToUtf8Bytes(args) is { Length: <= EffectCalls.MostArgs } whole ? whole : address;
+    }
+
+    /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>
+    private JournalRecord WithUsage(JournalRecord record, ChatResponse response, ModelRoute route)
+    {
+        record = record with { Model = Text.Bounded(response.ModelId ?? "", 100) };
+        if (response.Usage is not { } usage || usage is { InputTokenCount: null, OutputTokenCount: null })
+        {
+            return record;
+        }
+
+        // Cached tokens are counted within the input, and reasoning within the output. Anthropic reports what it writes to its cache separately.
+        var (input, output, to) = (usage.InputTokenCount ?? 0, usage.OutputTokenCount ?? 0, route.To);
+        var written = usage.AdditionalCounts?.GetValueOrDefault("CacheCreationInputTokens") ?? 0;
+        var known =
+            route.Price ?? session.Spending?.PriceOf(to.Model, to.Provider) ?? session.Spending?.PriceOf(response.ModelId, to.Provider);
+        return record with
+        {
+            InputTokens = input,
+            OutputTokens = output,
+            CostMicroUsd = known?.Of(input, usage.CachedInputTokenCount ?? 0, output, written),
+        };
+    }
+}
