@@ -28,7 +28,10 @@ internal sealed class Embedded : IAsyncDisposable
 
     public StopClient Stops => host.Services.GetRequiredService<StopClient>();
 
-    private IUnitOfWorkFactory Units => host.Services.GetRequiredService<IUnitOfWorkFactory>();
+    public IUnitOfWorkFactory Units => Get<IUnitOfWorkFactory>();
+
+    public T Get<T>()
+        where T : notnull => host.Services.GetRequiredService<T>();
 
     public static async Task<Embedded> StartAsync(
         Action<IServiceCollection>? more = null,

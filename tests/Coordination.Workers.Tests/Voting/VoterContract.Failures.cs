@@ -84,6 +84,19 @@ public abstract partial class VoterContract
         }
     }
 
+    [Fact, Trait("req", "UPS-07")]
+    public async Task A_voter_abstains_instead_of_asking_its_models_fallback()
+    {
+        var node = await NodeAsync("a");
+        var first = new ScriptedModel { Answer = (_, _) => new(Microsoft.Extensions.AI.ChatRole.Assistant, "unsure") };
+        var fallback = new ScriptedModel { Answer = (_, _) => new(Microsoft.Extensions.AI.ChatRole.Assistant, "refund") };
+        var chain = first.Or(fallback).WithCheck(answer => answer.Text == "refund" ? null : "It is no option.");
+        node.Script.Vote = async (_, context, _) =>
+            VoteAnswer.For((await context.Ask(chain, [new(Microsoft.Extensions.AI.ChatRole.User, "Which?")])).Text);
+
+        (await AbstentionAsync(node, Request())).Rationale!.ShouldContain(ReasonCode.QualityRejected);
+    }
+
     [Fact, Trait("req", "VOTE-11")]
     public async Task A_choice_that_is_no_option_travels_for_the_ballot_to_record()
     {

@@ -1,0 +1,153 @@
+using Coordination.Testing;
+using Coordination.Testing.Providers;
+using Coordination.Workers;
+
+namespace Coordination.Models.Tests.Backends;
+
+public sealed class When_a_backend_has_limits
+{
+    private static readonly EffectTool Lookup = new("lookup", EffectClass.Pure) { Backend = "main" };
+
+    [Fact, Trait("req", "UPS-12")]
+    public Task Its_models_and_tools_share_its_concurrency() => ShareAsync(onServers: false);
+
+    [Fact, Trait("req", "UPS-12"), Trait("needs", "servers")]
+    public Task They_share_it_on_servers() => ShareAsync(onServers: true);
+
+    private static async Task ShareAsync(bool onServers)
+    {
+        var overlap = new Overlap();
+        await using var provider = ScriptedProvider.Start(async (_, _) => Reply.Text($"{await overlap.TryAsync(150)}"));
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 3, onServers: onServers);
+        var model = provider.Client(WireFormat.Anthropic).AtBackend("main");
+
+        await Fleet.ManyAsync(
+            10,
+            async () =>
+                await worker.OutputAsync(
+                    await worker.SubmitAsync(async context =>
+                    {
+                        await Task.WhenAll(context.Ask(model, Shop.Prompt), context.Read(Lookup, null, _ => overlap.TryAsync(150)));
+                        return "done";
+                    })
+                )
+        );
+
+        overlap.Most.ShouldBe(3);
+    }
+
+    [Fact, Trait("req", "UPS-12")]
+    public async Task A_call_inside_another_shares_its_permit()
+    {
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1);
+        var outer = new EffectTool("outer", EffectClass.Irreversible) { Backend = "main" };
+
+        var run = await worker.SubmitAsync(context =>
+            context.Effect(outer, null, (_, _) => context.Read(Lookup, null, _ => Task.FromResult("inner")))
+        );
+
+        (await worker.OutputAsync(run)).ShouldBe("inner");
+    }
+
+    [Fact, Trait("req", "UPS-08"), Trait("req", "UPS-12")]
+    public async Task A_step_that_waits_too_long_is_suspended_whatever_it_catches_and_other_backends_go_on()
+    {
+        var (entered, free) = (new TaskCompletionSource(), new TaskCompletionSource<string>());
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("answer"));
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1);
+        await worker.SubmitAsync(context =>
+            context.Read(
+                Lookup,
+                null,
+                _ =>
+                {
+                    entered.SetResult();
+                    return free.Task;
+                }
+            )
+        );
+        await entered.Task.WaitAsync(Embedded.Patience, TestContext.Current.CancellationToken);
+        var job = worker.Define(context => Shop.SwallowAsync(() => context.Read(Lookup, null, _ => Task.FromResult("read")), "swallowed"));
+        var run = await worker.Runs.SubmitAsync(
+            Plan.Named("test").Step("step", "agent", job, timeout: TimeSpan.FromSeconds(4)),
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+        await worker.SuspendedAsync(run, "waits for backend 'main', which has no free capacity");
+        (await worker.AnswerOfAsync(provider.Client(WireFormat.OpenAIChat).AtBackend("spare"))).ShouldBe("answer");
+        free.SetResult("");
+
+        (await worker.OutputAsync(run)).ShouldBe("read");
+        (await worker.JournalAsync(run, "attempt")).ShouldAllBe(attempt => attempt == "1");
+    }
+
+    [Fact, Trait("req", "UPS-12")]
+    public async Task No_more_steps_start_than_it_can_serve()
+    {
+        var (free, started) = (new TaskCompletionSource<string>(), 0);
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1, workers => workers.ClaimWait = TimeSpan.Zero);
+        Task<Guid> SubmitAsync() =>
+            worker.SubmitAsync(context =>
+            {
+                Interlocked.Increment(ref started);
+                return context.Read(Lookup, null, _ => free.Task);
+            });
+        List<Guid> runs = [await SubmitAsync(), await SubmitAsync(), await SubmitAsync()];
+        var slots = worker.Get<AgentRegistration>().Slots;
+        await Eventually.Until(() => Task.FromResult(slots.Free == 0), Embedded.Patience, "the free slots to be withheld");
+
+        runs.AddRange([await SubmitAsync(), await SubmitAsync(), await SubmitAsync()]);
+        await Eventually.Until(() => Task.FromResult(slots.AreBehind), Embedded.Patience, "a step to be stored");
+        started.ShouldBeLessThanOrEqualTo(3);
+
+        free.SetResult("read");
+        await Task.WhenAll(runs.Select(worker.OutputAsync));
+        await Eventually.Until(() => Task.FromResult(slots.Free == slots.Count), Embedded.Patience, "all slots to be free again");
+    }
+
+    [Fact, Trait("req", "UPS-12")]
+    public async Task A_limit_on_tokens_counts_the_real_usage()
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("answer") with { Usage = new(50_000, 10_000) });
+        await using var worker = await Fleet.StartAsync(main => main.TokensPerMinute = 60_000);
+        var model = provider.Client(WireFormat.OpenAIChat).AtBackend("main");
+        await worker.AnswerOfAsync(model);
+
+        await worker.AskAsync(model);
+
+        await worker.UntilAsync("main", "limited");
+        provider.Requests.Count.ShouldBe(1);
+    }
+
+    [Fact, Trait("req", "UPS-12"), Trait("req", "UPS-10")]
+    public async Task An_undeclared_name_fails_a_model_but_not_a_tool_until_an_operator_declares_it()
+    {
+        var version = "gpt-4.1-2025-04-14";
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("answer") with { Model = version });
+        await using var worker = await Fleet.StartAsync();
+        var model = provider.Client(WireFormat.OpenAIChat).AtBackend("mian");
+
+        var end = await worker.EndAsync(await worker.AskAsync(model));
+        end.Detail!.ShouldContain("services.AddBackend(\"mian\")");
+        await worker.OutputAsync(
+            await worker.SubmitAsync(context => context.Read(Lookup with { Backend = "mian" }, null, _ => Task.FromResult("")))
+        );
+        (await worker.BackendsAsync()).ShouldBeEmpty();
+
+        await worker.ChangeAsync((admin, work) => admin.SetAsync(work, "mian", settings => settings, "ada", CancellationToken.None));
+        (await worker.AnswerOfAsync(model)).ShouldBe("answer");
+        await VersionAsync(previous: null);
+        version = "gpt-4.1-2026-01-01";
+        await worker.AnswerOfAsync(model);
+        await VersionAsync(previous: "gpt-4.1-2025-04-14");
+
+        Task VersionAsync(string? previous) =>
+            Eventually.Until(
+                async () =>
+                    (await worker.BackendsAsync())[0].Versions.GetValueOrDefault("gpt-4.1") is { } seen
+                    && (seen.Name, seen.Previous) == (version, previous),
+                Embedded.Patience,
+                $"version {version}"
+            );
+    }
+}
