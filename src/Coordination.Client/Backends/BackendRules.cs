@@ -152,6 +152,12 @@ internal static class BackendRules
             }
 
             level = Math.Min(level + rate * seconds, rate);
+            if (credit < 0)
+            {
+                // Calls have used more than their estimates, and the whole team pays that back.
+                return (level + credit, -credit);
+            }
+
             var target = Math.Max(needed, report.Load.Waiting > 0 ? rate : rate / state.Members.Count);
             var drawn = level <= 0 ? 0 : Math.Max(0, Math.Min(target - credit, Math.Max(level, needed - credit)));
             return (level - drawn, drawn);

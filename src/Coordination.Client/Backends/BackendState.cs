@@ -24,8 +24,8 @@ internal sealed record BackendState
     public RateCredit Buckets { get; init; }
     public DateTimeOffset? RefilledAt { get; init; }
 
-    /// <summary>Since when other teams have held permits of this team's share.</summary>
-    public DateTimeOffset? ShortSince { get; init; }
+    /// <summary>How long the team has lately waited for permits of its share that other teams held.</summary>
+    public TimeSpan ShortFor { get; init; }
 
     /// <summary>The calls of the last minute or two.</summary>
     public CallWindow Recent { get; init; }

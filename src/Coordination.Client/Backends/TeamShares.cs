@@ -3,7 +3,7 @@ namespace Coordination.Client;
 /// <summary>Divides an operator's limits between teams by weight, and lends what a team does not use. A limit in a team's code holds for that team alone. Pure.</summary>
 internal static class TeamShares
 {
-    /// <summary>A team waits this long for lent permits to return. Then it takes its share, so that a false report cannot starve it.</summary>
+    /// <summary>A team waits this long for lent permits to return. Then it takes its share, so that a false report cannot starve it. It earns that patience back at a tenth of the speed.</summary>
     private static readonly TimeSpan Recall = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the part of the limits that the team wants: all of them while calls wait, and otherwise a quarter more than it uses.</summary>
@@ -28,14 +28,15 @@ internal static class TeamShares
         var part = Share(TeamDemand.All);
         int? share = set.Concurrency is { } total ? Share(total) : null;
         var free = set.Concurrency - row.Others.Sum(other => other.Held);
-        DateTimeOffset? shortSince = free < share ? state.ShortSince ?? row.Now : null;
+        var elapsed = TimeSpan.FromSeconds(Math.Clamp((row.Now - state.RefilledAt)?.TotalSeconds ?? 0, 0, Recall.TotalSeconds));
+        var shortFor = TimeSpan.FromTicks(Math.Clamp((state.ShortFor + (free < share ? elapsed : -elapsed / 10)).Ticks, 0, Recall.Ticks));
         var limits = new BackendSettings
         {
-            Concurrency = row.Now - shortSince < Recall ? Math.Max(0, free!.Value) : share,
+            Concurrency = free < share && shortFor < Recall ? Math.Max(0, free!.Value) : share,
             CallsPerMinute = (int?)Part(set.CallsPerMinute),
             TokensPerMinute = Part(set.TokensPerMinute),
         };
-        return (limits.Over(state.InCode), state with { ShortSince = shortSince });
+        return (limits.Over(state.InCode), state with { ShortFor = shortFor });
 
         long? Part(long? limit) => limit is { } whole ? Math.Max(1, whole * part / TeamDemand.All) : null;
 

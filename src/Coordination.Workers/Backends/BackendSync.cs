@@ -46,9 +46,13 @@ internal sealed class BackendSync(
     public bool IsDeclaredInCode(string name) => inCode.ContainsKey(name);
 
     /// <summary>Returns a backend with a current grant. Only the first call after an idle time waits for the database, and for one pass at most.</summary>
-    public async ValueTask<LocalBackend> UseAsync(string name, CancellationToken cancellationToken)
+    /// <param name="name">The backend.</param>
+    /// <param name="refresh">Waits for a new pass in any case.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    public async ValueTask<LocalBackend> UseAsync(string name, bool refresh, CancellationToken cancellationToken)
     {
         Loop? loop;
+        Task ready;
         lock (loops)
         {
             if (!loops.TryGetValue(name, out loop))
@@ -58,70 +62,70 @@ internal sealed class BackendSync(
                     _ => new LocalBackend(name, inCode.GetValueOrDefault(name), options.OutageAllowance, time)
                 );
                 var started = loops[name] = loop = new Loop(backend);
-                _ = Detached.Run(() => RunAsync(started, stopped.Token));
+                loop.Running = Detached.Run(() => RunAsync(started, stopped.Token));
             }
 
             loop.UsedAt = time.GetTimestamp();
+            ready = loop.IsCurrent && !refresh ? Task.CompletedTask : Task.WhenAny(loop.NextPass(), loop.Running);
         }
 
-        await loop.FirstPass.Task.WaitAsync(cancellationToken);
+        await ready.WaitAsync(cancellationToken);
         return loop.Backend;
     }
 
-    public void Dispose()
+    /// <summary>Ends the loops with a last report that returns this process's permits. Call it when no attempt runs any more.</summary>
+    public async Task LeaveAsync(CancellationToken cancellationToken)
     {
-        if (!stopped.IsCancellationRequested)
+        List<Loop> ending;
+        lock (loops)
         {
-            stopped.Cancel();
-            stopped.Dispose();
+            ending = [.. loops.Values];
         }
+
+        await stopped.CancelAsync();
+        await Task.WhenAll(ending.Select(loop => loop.Running));
+        await Task.WhenAll(ending.Select(loop => TryPassAsync(loop, isLeaving: true, cancellationToken)));
     }
+
+    public void Dispose() => stopped.Cancel();
 
     private async Task RunAsync(Loop loop, CancellationToken stop)
     {
         loop.Backend.NeedsSync += loop.Wake;
-        while (!stop.IsCancellationRequested)
+        for (var hasLeft = false; !hasLeft && !stop.IsCancellationRequested; )
         {
-            var isLeaving = IsUnused(loop);
-            var woken = loop.NextWake();
+            bool isLeaving;
+            (TaskCompletionSource Passed, Task Woken) pass;
+            lock (loops)
+            {
+                // A call that comes while the process returns its permits waits for the pass after this one.
+                isLeaving = IsUnused(loop);
+                loop.IsCurrent &= !isLeaving;
+                pass = loop.StartPass(isFirst: !loop.IsCurrent && !isLeaving);
+            }
+
             await TryPassAsync(loop, isLeaving, stop);
             lock (loops)
             {
-                // A call that came during the last pass has replaced this signal, and waits for the next pass.
-                if (isLeaving && IsUnused(loop))
-                {
-                    loops.Remove(loop.Backend.Name);
-                    break;
-                }
+                loop.IsCurrent = !isLeaving;
+                hasLeft = isLeaving && IsUnused(loop) && loops.Remove(loop.Backend.Name);
             }
 
+            pass.Passed.SetResult();
             if (!isLeaving)
             {
-                loop.FirstPass.TrySetResult();
                 await Task.WhenAny(Task.Delay(MinInterval, time, stop));
-                await Task.WhenAny(woken, Task.Delay((Interval - MinInterval) * (0.8 + 0.4 * jitter()), time, stop));
+                await Task.WhenAny(pass.Woken, Task.Delay((Interval - MinInterval) * (0.8 + 0.4 * jitter()), time, stop));
             }
         }
 
         loop.Backend.NeedsSync -= loop.Wake;
-        loop.FirstPass.TrySetResult();
     }
 
-    /// <summary>Whether the loop should end. From then on, a new call waits for another pass, because the process is about to return its permits.</summary>
     private bool IsUnused(Loop loop)
     {
-        lock (loops)
-        {
-            if (!loop.Backend.IsIdle)
-            {
-                loop.UsedAt = time.GetTimestamp();
-            }
-
-            var isUnused = time.GetElapsedTime(loop.UsedAt) > IdleAfter;
-            loop.FirstPass =
-                isUnused && loop.FirstPass.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : loop.FirstPass;
-            return isUnused;
-        }
+        loop.UsedAt = loop.Backend.IsIdle ? loop.UsedAt : time.GetTimestamp();
+        return time.GetElapsedTime(loop.UsedAt) > IdleAfter;
     }
 
     private async Task TryPassAsync(Loop loop, bool isLeaving, CancellationToken stop)
@@ -203,10 +207,15 @@ internal sealed class BackendSync(
     private sealed class Loop(LocalBackend backend)
     {
         private TaskCompletionSource woken = new();
+        private TaskCompletionSource next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private Task first = Task.CompletedTask;
 
         public LocalBackend Backend => backend;
 
-        public TaskCompletionSource FirstPass { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public Task Running { get; set; } = Task.CompletedTask;
+
+        /// <summary>Whether a pass has ended since the process joined.</summary>
+        public bool IsCurrent { get; set; }
 
         public long UsedAt { get; set; }
 
@@ -214,10 +223,24 @@ internal sealed class BackendSync(
 
         public void Wake() => Volatile.Read(ref woken).TrySetResult();
 
-        public Task NextWake()
+        /// <summary>Completes with the first pass while that one runs, and otherwise with a pass that has not started yet.</summary>
+        public Task NextPass()
         {
+            if (!first.IsCompleted)
+            {
+                return first;
+            }
+
+            Wake();
+            return next.Task;
+        }
+
+        public (TaskCompletionSource Passed, Task Woken) StartPass(bool isFirst)
+        {
+            var passed = next;
+            (first, next) = (isFirst ? passed.Task : first, new(TaskCreationOptions.RunContinuationsAsynchronously));
             Volatile.Write(ref woken, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-            return woken.Task;
+            return (passed, woken.Task);
         }
     }
 }

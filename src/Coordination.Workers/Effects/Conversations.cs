@@ -4,7 +4,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Remembers which model of a chain has produced the parts of a conversation that only it can continue: a stored conversation, signed reasoning, and the tool
+/// Remembers which model of a chain has produced the parts of a conversation that only it can continue: signed reasoning, and the tool
 /// calls of the current turn. Replayed answers pass through here too, so every attempt learns the same.
 /// </summary>
 internal sealed class Conversations
@@ -14,16 +14,16 @@ internal sealed class Conversations
     public void Note(ChatResponse response, Origin origin)
     {
         var contents = response.Messages.SelectMany(message => message.Contents);
-        foreach (var mark in contents.Select(MarkOf).Append(response.ConversationId).OfType<string>())
+        foreach (var mark in contents.Select(MarkOf).OfType<string>())
         {
             origins[mark] = origin;
         }
     }
 
-    /// <summary>The model that stores the conversation, or else the one whose tool calls the prompt answers; null if no model of this step is known to.</summary>
-    public Origin? Continued(IList<ChatMessage> prompt, ChatOptions? options) =>
-        (options?.ConversationId ?? prompt.LastOrDefault()?.Contents.OfType<FunctionResultContent>().FirstOrDefault()?.CallId) is { } mark
-            ? origins.GetValueOrDefault(mark)
+    /// <summary>The model whose tool calls the prompt answers; null if no model of this step has made them.</summary>
+    public Origin? Continued(IList<ChatMessage> prompt) =>
+        prompt.LastOrDefault()?.Contents.OfType<FunctionResultContent>().FirstOrDefault() is { } result
+            ? origins.GetValueOrDefault(result.CallId)
             : null;
 
     /// <summary>Returns the prompt without other models' reasoning, which a provider would refuse as forged. Unknown reasoning counts as the first model's.</summary>

@@ -110,7 +110,11 @@ internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputT
 /// <param name="Endpoint">The name under which its limit is learned otherwise.</param>
 /// <param name="HasFallback">Whether another model can answer instead.</param>
 /// <param name="Verdicts">Set if a check will judge the answer. It takes the callback for the verdict.</param>
-internal sealed record CallRoute(int Index, string? Backend, string? Endpoint, bool HasFallback, Action<Action<bool?>>? Verdicts);
+internal sealed record CallRoute(int Index, string? Backend, string? Endpoint, bool HasFallback, Action<Action<bool?>>? Verdicts)
+{
+    /// <summary>The backends that the models of the chain name.</summary>
+    public IReadOnlyList<string> Named { get; init; } = [];
+}
 
 /// <summary>Tells a chain of models to try its next one. It never reaches an agent.</summary>
 internal sealed class RouteUnavailableException(string cause) : Exception(cause);

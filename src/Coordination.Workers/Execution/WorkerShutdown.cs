@@ -7,11 +7,13 @@ namespace Coordination.Workers;
 /// Shuts a worker down gracefully, while the bus and lease renewal still run:
 /// 1. the worker accepts no new work, and stores arriving commands for other workers;
 /// 2. running agents may finish within the grace period;
-/// 3. the remaining attempts are cancelled and their claims released. Shutdown never fails a step.
+/// 3. the remaining attempts are cancelled and their claims released. Shutdown never fails a step;
+/// 4. the worker returns its permits of backends.
 /// </summary>
 internal sealed class WorkerShutdown(
     RunningAttempts running,
     WorkerStop stop,
+    BackendSync backends,
     WorkerOptions options,
     TimeProvider time,
     ILogger<WorkerShutdown> logger
@@ -20,6 +22,12 @@ internal sealed class WorkerShutdown(
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         stop.Begin();
+        await EndAttemptsAsync(cancellationToken);
+        await backends.LeaveAsync(cancellationToken);
+    }
+
+    private async Task EndAttemptsAsync(CancellationToken cancellationToken)
+    {
         var attempts = running.All;
         if (attempts.Count == 0)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -5,21 +6,41 @@ namespace Coordination.Workers;
 /// <summary>A chain of models. The journaled client above it chooses the model for each try; outside a step the first one answers.</summary>
 internal sealed class FallbackChatClient(IReadOnlyList<IChatClient> models) : IChatClient
 {
+    /// <summary>Marks the id of a conversation that a fallback has stored, so that later steps continue it there.</summary>
+    private const string StoredByFallback = "fallback";
+
     public IReadOnlyList<IChatClient> Models => models;
 
-    private IChatClient Chosen => models.ElementAtOrDefault(EffectScope.Current?.Route ?? 0) ?? models[0];
+    private int Chosen => EffectScope.Current?.Route is { } index && index < models.Count ? index : 0;
 
-    public Task<ChatResponse> GetResponseAsync(
+    /// <summary>Returns the position of the model that has stored a conversation, and its own id for it.</summary>
+    public static (int Index, string Id) OwnerOf(string conversation) =>
+        conversation.Split(':', 3) is [StoredByFallback, var position, var id]
+        && int.TryParse(position, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+            ? (index, id)
+            : (0, conversation);
+
+    public async Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Chosen.GetResponseAsync(messages, OptionsFor(Chosen, options), cancellationToken);
+    )
+    {
+        var index = Chosen;
+        var response = await models[index].GetResponseAsync(messages, OptionsFor(index, options), cancellationToken);
+        if (index > 0 && response.ConversationId is { } id)
+        {
+            response.ConversationId = $"{StoredByFallback}:{index}:{id}";
+        }
+
+        return response;
+    }
 
     public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Chosen.GetStreamingResponseAsync(messages, OptionsFor(Chosen, options), cancellationToken);
+    ) => models[Chosen].GetStreamingResponseAsync(messages, OptionsFor(Chosen, options), cancellationToken);
 
     /// <summary>Function invocation inside any of the models would bypass the journal, so it is found wherever it is.</summary>
     public object? GetService(Type serviceType, object? serviceKey = null) =>
@@ -37,12 +58,13 @@ internal sealed class FallbackChatClient(IReadOnlyList<IChatClient> models) : IC
     }
 
     /// <summary>A model name in the options is meant for the first model.</summary>
-    private ChatOptions? OptionsFor(IChatClient model, ChatOptions? options)
+    private ChatOptions? OptionsFor(int index, ChatOptions? options)
     {
-        if (model != models[0] && options?.ModelId is not null && model.GetService<ChatClientMetadata>()?.DefaultModelId is { } own)
+        if (index > 0 && options is not null)
         {
             options = options.Clone();
-            options.ModelId = own;
+            options.ModelId = models[index].GetService<ChatClientMetadata>()?.DefaultModelId ?? options.ModelId;
+            options.ConversationId = options.ConversationId is { } stored ? OwnerOf(stored).Id : null;
         }
 
         return options;

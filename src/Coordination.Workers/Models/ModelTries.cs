@@ -72,11 +72,17 @@ internal sealed class ModelTries(
             return (routes[..1], null);
         }
 
-        var continued = session.Conversations.Continued(prompt, options);
+        var continued = session.Conversations.Continued(prompt);
+        if (options?.ConversationId is { } stored)
+        {
+            // Only its provider has a stored conversation.
+            var owner = routes.ElementAtOrDefault(FallbackChatClient.OwnerOf(stored).Index) ?? routes[0];
+            return ([owner], continued?.Cause ?? "The fallback has stored the conversation.");
+        }
+
         var own = Math.Max(0, routes.FindIndex(route => route.To == continued?.Model));
         var (from, cause) = Check?.From is { } checkedFrom && checkedFrom.Index > own ? checkedFrom : (own, continued?.Cause);
-        // Only its provider has a stored conversation.
-        return options?.ConversationId is null ? (routes[from..], cause) : ([routes[own]], continued?.Cause);
+        return (routes[from..], cause);
     }
 
     private async Task<(ChatResponse Response, bool IsFresh)> TryAsync(
@@ -93,7 +99,10 @@ internal sealed class ModelTries(
             Cancellation = cancellationToken,
             Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(prompt, options))
             {
-                Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo),
+                Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
+                {
+                    Named = [.. routes.Select(one => one.Backend).OfType<string>()],
+                },
             },
         };
         var sent = routes.Count == 1 ? prompt : session.Conversations.For(to, route.Index == 0, prompt);

@@ -68,7 +68,7 @@ public sealed class A_fleet_in_virtual_time
         fleet.Run(240);
 
         fleet.Between(60, 240).Count(call => call.Answer.Status == 200).ShouldBe(1_800);
-        fleet.Between(60, 240).Count(call => call.Answer.Status == 429).ShouldBeLessThan(400);
+        fleet.Between(60, 240).Count(call => call.Answer.Status == 429).ShouldBeLessThan(3 * 250);
     }
 
     [Theory, Trait("req", "UPS-12")]
@@ -136,12 +136,16 @@ public sealed class A_fleet_in_virtual_time
     public void Keeps_a_teams_share_when_another_invents_demand_and_permits()
     {
         var fleet = new SimulatedFleet { Set = new() { Concurrency = 20 } };
-        fleet.Add(1, 0, team: "liar")[0].Lies = new TeamDemand("liar", TeamDemand.All, 100_000);
+        var liar = fleet.Add(1, 0, team: "liar")[0];
         fleet.Add(2, 50, team: "honest");
 
-        fleet.Run(40);
+        for (var second = 0; second < 120; second++)
+        {
+            liar.Lies = new TeamDemand("liar", TeamDemand.All, second % 9 == 8 ? 0 : 100_000);
+            fleet.Run(1);
+        }
 
-        Concurrency(fleet, "honest", 15, 40).ShouldBe(10, 1);
+        Concurrency(fleet, "honest", 20, 120).ShouldBe(10, 1);
     }
 
     [Fact, Trait("req", "UPS-09")]

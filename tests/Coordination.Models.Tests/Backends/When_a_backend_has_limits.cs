@@ -37,6 +37,18 @@ public sealed class When_a_backend_has_limits
     }
 
     [Fact, Trait("req", "UPS-12")]
+    public async Task A_worker_that_shuts_down_returns_its_permits()
+    {
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 3);
+        await worker.OutputAsync(await worker.SubmitAsync(context => context.Read(Lookup, null, _ => Task.FromResult(""))));
+        (await worker.BackendsAsync())[0].Processes.ShouldBe(1);
+
+        await worker.RestartAsync();
+
+        (await worker.BackendsAsync())[0].Processes.ShouldBe(0);
+    }
+
+    [Fact, Trait("req", "UPS-12")]
     public async Task A_call_inside_another_shares_its_permit()
     {
         await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1);
@@ -127,7 +139,7 @@ public sealed class When_a_backend_has_limits
         await using var worker = await Fleet.StartAsync();
         var model = provider.Client(WireFormat.OpenAIChat).AtBackend("mian");
 
-        var end = await worker.EndAsync(await worker.AskAsync(model));
+        var end = await worker.EndAsync(await worker.AskAsync(provider.Client(WireFormat.Anthropic).Or(model)));
         end.Detail!.ShouldContain("services.AddBackend(\"mian\")");
         await worker.OutputAsync(
             await worker.SubmitAsync(context => context.Read(Lookup with { Backend = "mian" }, null, _ => Task.FromResult("")))

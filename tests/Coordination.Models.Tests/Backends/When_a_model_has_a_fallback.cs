@@ -162,6 +162,19 @@ public sealed class When_a_model_has_a_fallback
         spare.Requests.ShouldBeEmpty();
     }
 
+    [Fact, Trait("req", "UPS-07")]
+    public async Task A_later_step_continues_the_conversation_that_it_has_stored()
+    {
+        await using var first = ScriptedProvider.Start(_ => Reply.Error(ProviderError.ServerError));
+        await using var spare = ScriptedProvider.Start(request => Reply.Text($"turn {request.AssistantTurns}"));
+        var chain = first.Client(WireFormat.OpenAIResponses).Or(spare.Client(WireFormat.OpenAIResponses));
+        var stored = (await new TestAgentContext().Ask(chain, Shop.Prompt)).ConversationId;
+
+        (await new TestAgentContext().Ask(chain, Shop.Prompt, new() { ConversationId = stored })).Text.ShouldBe("turn 1");
+
+        first.Requests.Count.ShouldBe(1);
+    }
+
     [Fact, Trait("req", "UPS-01")]
     public async Task No_wrong_answer_of_a_thousand_passes_a_check()
     {

@@ -30,20 +30,32 @@ internal sealed class BackendGate(SessionSettings settings, StepFailures failure
     /// <exception cref="PermanentFailure">A model names a backend that is not declared.</exception>
     public async ValueTask<LocalBackend?> FindAsync(EffectIntent intent, CancellationToken cancellationToken)
     {
-        if (settings.Backends?.Sync is not { } sync || NameOf(intent, sync) is not { } name)
+        if (settings.Backends?.Sync is not { } sync)
         {
             return null;
         }
 
-        var backend = await sync.UseAsync(name, cancellationToken);
-        if (intent.Model is { Route.Backend: not null } && !backend.IsDeclared && backend.HasSynced)
+        // A fallback's backend is checked with the first model's, so that a typing error does not show only during an outage.
+        foreach (var named in intent.Model?.Route.Named.Where(named => !sync.IsDeclaredInCode(named)) ?? [])
         {
-            throw new PermanentFailure(
-                $"Backend '{name}' is not declared{Nearest.Hint(name, sync.Declared)}. Declare it with services.AddBackend(\"{name}\"), or with `coordination backends set`.",
-                ReasonCode.NonRetryable
-            );
+            if (
+                !(await sync.UseAsync(named, refresh: false, cancellationToken)).IsDeclared
+                && await sync.UseAsync(named, refresh: true, cancellationToken) is { IsDeclared: false, HasSynced: true }
+            )
+            {
+                throw new PermanentFailure(
+                    $"Backend '{named}' is not declared{Nearest.Hint(named, sync.Declared)}. Declare it with services.AddBackend(\"{named}\"), or with `coordination backends set`.",
+                    ReasonCode.NonRetryable
+                );
+            }
         }
 
+        if (NameOf(intent, sync) is not { } name)
+        {
+            return null;
+        }
+
+        var backend = await sync.UseAsync(name, refresh: false, cancellationToken);
         // A call inside another one at the same backend shares its permit. It would otherwise wait for itself at a limit of 1.
         return (intent.Model is null && !backend.IsDeclared) || EffectScope.Current?.Holds(name) is true ? null : backend;
     }
