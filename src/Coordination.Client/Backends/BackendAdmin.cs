@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -5,39 +6,50 @@ namespace Coordination.Client;
 /// <summary>Lists, configures and resets backends. It needs an operator's login, not a team's. Workers apply a change within a second.</summary>
 internal sealed class BackendAdmin(IUnitOfWorkFactory units)
 {
-    private const int MaxListed = 2_000;
+    /// <summary>How long an unused state is kept.</summary>
+    public static readonly TimeSpan Kept = TimeSpan.FromDays(7);
+
+    /// <summary>In a state that is older, every breaker, pause and learned limit has expired.</summary>
+    public static readonly TimeSpan Active = TimeSpan.FromMinutes(30);
+
+    /// <summary>A list holds each team's newest states up to this size, so that no team can make it slow or hide the backends of others.</summary>
+    private const int MaxBytesPerTeam = 2_000_000;
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string backends = units.Dialect.Table("backend");
     private readonly string states = units.Dialect.Table("backend_state");
 
     /// <summary>Lists one entry for each backend and team that has used it within 7 days, and one for each configured backend that none has used.</summary>
-    public Task<IReadOnlyList<BackendStatus>> ListAsync(CancellationToken cancellationToken) =>
-        units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT n.name, s.team, s.state, b.settings, b.changed_by, {sql.Now}
-                FROM (SELECT name FROM {backends} UNION SELECT name FROM {states} WHERE changed_at > (SELECT {sql.NowPlus("@age")})) n
-                LEFT JOIN {backends} b ON b.name = n.name LEFT JOIN {states} s ON s.name = n.name AND s.changed_at > (SELECT {sql.NowPlus(
-                    "@age"
-                )})
-                ORDER BY n.name, s.team LIMIT {MaxListed}
-                """,
-                ("age", -(long)TimeSpan.FromDays(7).TotalMilliseconds, ColumnKind.Int64)
-            ),
-            row =>
-                BackendStatus.Of(
-                    row.GetString(0),
-                    row.IsDBNull(1) ? null : row.GetString(1),
-                    row.IsDBNull(2) ? new BackendState() : BackendJson.State(row.GetString(2)),
-                    sql.ReadTime(row, 5)
-                ) with
-                {
-                    Set = row.IsDBNull(3) ? null : BackendJson.Settings(row.GetString(3)),
-                    SetBy = row.IsDBNull(4) ? null : row.GetString(4),
-                },
-            cancellationToken
+    public Task<IReadOnlyList<BackendStatus>> ListAsync(CancellationToken cancellationToken) => ListAsync(Kept, cancellationToken);
+
+    public Task<IReadOnlyList<BackendStatus>> ListAsync(TimeSpan usedWithin, CancellationToken cancellationToken) =>
+        units.QueryAsync(Listing(usedWithin), Read, cancellationToken);
+
+    /// <summary>The list's query, for callers with connections of their own. <see cref="Read"/> reads its rows.</summary>
+    public Statement Listing(TimeSpan usedWithin) =>
+        new(
+            $"""
+            WITH s AS (SELECT * FROM (
+                SELECT name, team, state, sum(octet_length(state)) OVER (PARTITION BY team ORDER BY changed_at DESC, name) AS bytes
+                FROM {states} WHERE changed_at > (SELECT {sql.NowPlus("@age")})) used WHERE bytes <= {MaxBytesPerTeam})
+            SELECT n.name, s.team, s.state, b.settings, b.changed_by, {sql.Now}
+            FROM (SELECT name FROM {backends} UNION SELECT name FROM s) n
+            LEFT JOIN {backends} b ON b.name = n.name LEFT JOIN s ON s.name = n.name ORDER BY n.name, s.team
+            """,
+            ("age", -(long)usedWithin.TotalMilliseconds, ColumnKind.Int64)
         );
+
+    public BackendStatus Read(DbDataReader row) =>
+        BackendStatus.Of(
+            row.GetString(0),
+            row.IsDBNull(1) ? null : row.GetString(1),
+            row.IsDBNull(2) ? new BackendState() : BackendJson.State(row.GetString(2)),
+            sql.ReadTime(row, 5)
+        ) with
+        {
+            Set = row.IsDBNull(3) ? null : BackendJson.Settings(row.GetString(3)),
+            SetBy = row.IsDBNull(4) ? null : row.GetString(4),
+        };
 
     /// <summary>Declares a backend or changes its settings, in the caller's transaction. Concurrent changes apply one after the other.</summary>
     /// <exception cref="ArgumentException">The name or a changed setting is invalid.</exception>

@@ -34,6 +34,14 @@ internal static class BackendJson
     private static bool IsValid(BackendState state) =>
         state.Members.Values.All(member => member is { Load: { InFlight: >= 0, Waiting: >= 0, Suspended: >= 0 } })
         && state.Members.Values.Sum(member => (long)member.Load.InFlight + member.Load.Waiting + member.Load.Suspended) < int.MaxValue
-        && state.Breakers.All(breaker => breaker is { Id.AgentType.Length: <= 64 })
+        && state.Breakers.All(breaker => breaker is { Id.AgentType.Length: <= 64 } && Enum.IsDefined(breaker.Id.Signal))
+        && state.Limit.Value is not < 0
+        && IsValid(state.Recent.Current)
+        && IsValid(state.Recent.Previous)
         && state.Versions.All(one => one is { Key.Length: <= 100, Value: { Name.Length: <= 100, Previous: null or { Length: <= 100 } } });
+
+    private static bool IsValid(CallCounts counts) =>
+        new[] { counts.Good, counts.Errors, counts.Refused, counts.Checked, counts.Rejected }.All(count =>
+            count is >= 0 and <= int.MaxValue
+        );
 }

@@ -3,6 +3,9 @@ namespace Coordination.Client;
 /// <summary>A backend as one team's workers see it, for operators. The team has written all of it except the name, the team and <see cref="Set"/>.</summary>
 internal sealed record BackendStatus
 {
+    /// <summary>Workers store no more breakers or versions than this, but a team can.</summary>
+    private const int MaxShown = 100;
+
     public required string Name { get; init; }
 
     /// <summary>Null for workers without a team, and for a backend that no worker has used.</summary>
@@ -56,8 +59,8 @@ internal sealed record BackendStatus
             InFlight = load.InFlight,
             Waiting = load.Waiting + load.Suspended,
             Recent = state.Recent.Add(default, now, BackendRules.RecentPeriod).Sum(),
-            OpenBreakers = open,
-            Versions = state.Versions,
+            OpenBreakers = [.. open.OrderBy(breaker => breaker.Id.Signal).Take(MaxShown)],
+            Versions = state.Versions.Take(MaxShown).ToDictionary(StringComparer.Ordinal),
         };
     }
 }
