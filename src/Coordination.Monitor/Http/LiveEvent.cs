@@ -68,6 +68,7 @@ internal sealed class LiveTopics
         "figures",
         "stops",
         "spend",
+        "backends",
     ];
     private static readonly string[] Single = ["run:", "ballot:", "operation:"];
     private readonly HashSet<string> heard;

@@ -15,7 +15,7 @@ internal sealed class LiveProbes(Reads reads)
 
     /// <summary>Topics with a probe.</summary>
     public static IReadOnlyList<string> Topics { get; } =
-    ["ballots", "dead-letters", "effects", "timers", "operations", "agents", "figures", "flow", "stops", "spend"];
+    ["ballots", "dead-letters", "effects", "timers", "operations", "agents", "figures", "flow", "stops", "spend", "backends"];
 
     public Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
         topic switch
@@ -56,6 +56,8 @@ internal sealed class LiveProbes(Reads reads)
                     + $"(SELECT max(raised_at) FROM {T("spend_alert")})",
                 cancellationToken
             ),
+            // Workers write twice a second, and breakers, pauses and rates also expire without a write.
+            "backends" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
             _ => Task.FromResult(""),
         };
 

@@ -38,6 +38,7 @@ public static class MonitorEndpoints
         api.MapTimer();
         api.MapLetter();
         api.MapAgent();
+        api.MapBackend();
         api.MapFigure();
         api.MapSpend();
         api.MapFlow();

@@ -21,6 +21,7 @@ internal static class WorkReadsRegistration
         services.AddSingleton<RunFigures>();
         services.AddSingleton<TypicalReads>();
         services.AddSingleton<SpendReads>();
+        services.AddSingleton<BackendReads>();
         services.AddSingleton<NoticeStore>();
         services.AddSingleton<OverviewReads>();
         services.AddSingleton<DecisionReads>();

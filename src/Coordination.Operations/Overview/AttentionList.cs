@@ -26,6 +26,7 @@ internal sealed record Situation
     /// <summary>Receivers of notices that could not be reached.</summary>
     public IReadOnlyList<DeafReceiver> Deaf { get; init; } = [];
     public IReadOnlyList<SpendAlert> SpendAlerts { get; init; } = [];
+    public IReadOnlyList<BackendView> Backends { get; init; } = [];
 }
 
 /// <summary>An agent type that submissions name and nobody has announced.</summary>
@@ -63,6 +64,7 @@ internal static class AttentionList
                     "budgets hold work"
                 ),
                 .. Some([.. now.SpendAlerts.Where(alert => alert.Hold is null).Select(Of)], "/spend", "spend alert", "spend alerts"),
+                .. Some(BreakerAttention.Of(now.Backends), BreakerAttention.Page, "circuit breaker is open", "circuit breakers are open"),
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),

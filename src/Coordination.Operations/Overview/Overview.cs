@@ -95,6 +95,9 @@ internal static class AttentionKind
     public const string FailedRuns = "failed-runs";
     public const string Notice = "notice";
 
+    /// <summary>A backend's circuit breaker is open.</summary>
+    public const string Breaker = "breaker";
+
     /// <summary>A budget holds steps.</summary>
     public const string Budget = "budget";
 

@@ -22,6 +22,7 @@ internal sealed class OverviewReads
     private readonly BrokerQueues broker;
     private readonly NoticeStore notices;
     private readonly SpendReads spend;
+    private readonly BackendReads backends;
     private readonly TimeProvider time;
     private readonly Shared<(Situation Situation, IReadOnlyList<Attention> Attention, NavCounts Nav)> situation;
     private readonly Shared<Overview> shared;
@@ -37,6 +38,7 @@ internal sealed class OverviewReads
         BrokerQueues broker,
         NoticeStore notices,
         SpendReads spend,
+        BackendReads backends,
         TimeProvider time
     )
     {
@@ -52,19 +54,25 @@ internal sealed class OverviewReads
             this.broker,
             this.notices,
             this.spend,
+            this.backends,
             this.time
-        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, time);
+        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
 
     public Task<Overview> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
 
-    /// <summary>The items to send notifications about. Unlike the page's list, it has an item for every spend alert.</summary>
+    /// <summary>The items to send notifications about. Unlike the page's list, it has an item for every spend alert and open breaker.</summary>
     public async Task<IReadOnlyList<Attention>> AttentionAsync(CancellationToken cancellationToken)
     {
         var (now, attention, _) = await situation.GetAsync(cancellationToken);
-        return [.. attention.Where(item => !AttentionKind.IsSpendAlert(item.Kind)), .. now.SpendAlerts.Select(AttentionList.Of)];
+        return
+        [
+            .. attention.Where(item => !AttentionKind.IsSpendAlert(item.Kind) && item.Kind != AttentionKind.Breaker),
+            .. now.SpendAlerts.Select(AttentionList.Of),
+            .. BreakerAttention.Of(now.Backends),
+        ];
     }
 
     public async Task<NavCounts> NavAsync(CancellationToken cancellationToken) => (await situation.GetAsync(cancellationToken)).Nav;
@@ -102,6 +110,7 @@ internal sealed class OverviewReads
             Unknown = await UnknownAsync(at.AddHours(-1), cancellationToken),
             Deaf = await notices.DeafAsync(cancellationToken),
             SpendAlerts = await spend.AlertsAsync(cancellationToken),
+            Backends = await backends.ActiveAsync(cancellationToken),
         };
         var attention = AttentionList.Of(now);
         return (now, attention, AttentionList.Counts(now, attention));

@@ -20,6 +20,7 @@ internal static class Urgency
     [
         AttentionKind.Outbox,
         AttentionKind.Agent,
+        AttentionKind.Breaker,
         AttentionKind.Notice,
         AttentionKind.Effect,
         AttentionKind.Stuck,

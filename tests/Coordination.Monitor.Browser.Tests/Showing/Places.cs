@@ -43,6 +43,7 @@ internal static class Places
         new("a dead letter", world => $"/dead-letters/m/{world.Letter}", "Dead letter", "The order has no amount"),
         new("agents", _ => "/agents", "Agents", "researcher"),
         new("an agent", _ => "/agents/coder", "coder", "Workers"),
+        new("backends", _ => "/backends", "Models and providers", "rates of the last minute or two"),
         new("spend", _ => "/spend", "Spend", "critic"),
         new("flow", _ => "/flow", "Queues", "Outbox"),
         new("operations", _ => "/operations", "Operations", "superseded by the new import"),

@@ -20,6 +20,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/dead-letters",
         "/dead-letters/all",
         "/agents",
+        "/backends",
         "/spend",
         "/flow",
         "/operations",

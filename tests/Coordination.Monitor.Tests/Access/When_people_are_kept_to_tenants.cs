@@ -26,6 +26,7 @@ public abstract class When_people_are_kept_to_tenants
         "figures/agents",
         "spend",
         "budgets",
+        "backends",
         "flow",
         "operations",
         "stops",

@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
 import { env } from 'node:process'
 import { fileURLToPath } from 'node:url'
+import { backends } from './mock/backends.mjs'
 import { ago, ahead, ids, makeRun, makeRuns, now, random } from './mock/data.mjs'
 import { agentFigures, budgets, figures, spend } from './mock/figures.mjs'
 import {
@@ -79,7 +80,7 @@ const fields = [
     'waits',
     'What it waits for',
     'waits:person',
-    ['person', 'ballot', 'paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget'],
+    ['person', 'ballot', 'paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget', 'backend'],
   ],
   ['duration', 'How long it took', 'duration:>30s', null],
 ].map(([name, description, example, values]) => ({ name, description, example, values }))
@@ -481,6 +482,7 @@ const gets = [
   [/^\/agents\/([^/]+)\/left$/, (_, type) => leftSteps(type)],
   [/^\/figures$/, figures],
   [/^\/figures\/agents$/, agentFigures],
+  [/^\/backends$/, () => page(backends())],
   [/^\/spend$/, spend],
   [/^\/budgets$/, budgets],
   [/^\/stops$/, () => page(stops)],
@@ -541,7 +543,8 @@ setInterval(() => {
 }, 2000)
 setInterval(() => {
   if (mode.silent) return
-  for (const topic of ['overview', 'flow', 'agents', 'figures', `run:${ids.voting}`, `ballot:${ids.openBallot}`]) send(topic, { at: now() })
+  for (const topic of ['overview', 'flow', 'agents', 'backends', 'figures', `run:${ids.voting}`, `ballot:${ids.openBallot}`])
+    send(topic, { at: now() })
   if (beat()) for (const topic of ['operations', ...operations.map(o => `operation:${o.id}`)]) send(topic, { at: now() })
 }, 1500)
 

@@ -38,6 +38,7 @@ const waits = {
   'child-runs': "run 'child'",
   'no-compatible-worker': 'a worker of version coder.2026-11',
   budget: 'the next period of the budget',
+  backend: "backend 'openai', which has no free capacity",
 }
 const failures = [
   'The provider answered 500 three times in a row',

@@ -63,7 +63,18 @@ export interface NavCounts {
   /** Budgets that hold steps. */ budgets?: number
 }
 export type AttentionKind =
-  'ballot' | 'question' | 'effect' | 'stuck' | 'dead-letters' | 'agent' | 'outbox' | 'failed-runs' | 'notice' | 'budget' | 'spend'
+  | 'ballot'
+  | 'question'
+  | 'effect'
+  | 'stuck'
+  | 'dead-letters'
+  | 'agent'
+  | 'outbox'
+  | 'failed-runs'
+  | 'notice'
+  | 'budget'
+  | 'spend'
+  | 'breaker'
 export interface Attention {
   kind: AttentionKind
   severity: 'bad' | 'warn' | 'vote'
@@ -96,7 +107,7 @@ export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earl
  * A suspended step keeps the status `dispatched` or `compensating`. A worker writes the text of what it waits for.
  * A newer server may send other reasons.
  */
-export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget'
+export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend'
 
 // GET /decisions   what waits for a person's word, the most urgent first
 export interface OpenDecisions {
@@ -1114,4 +1125,48 @@ export interface Pulse {
   at: Time
   lagMs: number
   nav: NavCounts
+}
+
+export type BackendState = 'open' | 'half-open' | 'paused' | 'degraded' | 'slow-start' | 'limited' | 'ok' | 'idle'
+export interface BackendLimits {
+  concurrency: number | null
+  callsPerMinute: number | null
+  tokensPerMinute: number | null
+  slowAfterMs: number | null
+  weights: Record<string, number>
+}
+export interface OpenBreaker {
+  signal: 'errors' | 'slowness' | 'quality'
+  agentType: string | null
+  openedAt: string
+  openUntil: string
+  description: string
+}
+export interface AnsweringVersion {
+  model: string
+  version: string
+  since: string
+  previous: string | null
+}
+/** A backend as one team's workers see it. */
+export interface BackendView {
+  name: string
+  team: string | null
+  state: BackendState
+  /** Null if the backend is not declared. */ limits: BackendLimits | null
+  setBy: string | null
+  learnedLimit: number | null
+  pausedUntil: string | null
+  processes: number
+  inFlight: number
+  waiting: number
+  recentCalls: number
+  errorRate: number | null
+  refusalRate: number | null
+  rejectionRate: number | null
+  openBreakers: OpenBreaker[]
+  versions: AnsweringVersion[]
+}
+export interface BackendList {
+  rows: BackendView[]
 }

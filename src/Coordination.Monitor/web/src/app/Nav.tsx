@@ -10,7 +10,7 @@ import css from './shell.module.css'
 
 const pendingIn = (tabs: readonly Place[], nav: NavCounts | null): number =>
   nav ? tabs.reduce((sum, tab) => sum + (tab.pending?.(nav) ?? 0), 0) : 0
-const idOf = (name: string): string => name.toLowerCase().replace(' ', '-')
+const idOf = (name: string): string => name.toLowerCase().replaceAll(' ', '-')
 
 export const Nav = () => {
   const [location] = useLocation()

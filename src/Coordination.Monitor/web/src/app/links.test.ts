@@ -21,6 +21,7 @@ import type {
 import { still } from '../api/queries'
 import { AgentPage } from '../agents/AgentPage'
 import { AgentsPage } from '../agents/AgentsPage'
+import { BackendsPage } from '../agents/BackendsPage'
 import { AuditTable } from '../audit/AuditTable'
 import { DecisionsPage } from '../decisions/DecisionsPage'
 import { EffectsPage } from '../effects/EffectsPage'
@@ -555,7 +556,7 @@ describe('a suspended run', () => {
     onRun(createElement(StepDetail, { step: step({ status: 'dispatched', ballotId: null, undoneBy: null, ...more }) }), '', null)
 
   it('names its suspension in the list, also while it compensates', () => {
-    const kinds = ['paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget', 'lock', 'constructor']
+    const kinds = ['paused', 'sleep', 'backoff', 'child-runs', 'no-compatible-worker', 'budget', 'backend', 'lock', 'constructor']
     expect(kinds.map(waitKind => textOf(cell('state', { waitKind } as RunSummary)).trim())).toEqual([
       'Paused',
       'Sleeping',
@@ -563,6 +564,7 @@ describe('a suspended run', () => {
       'Waiting for child runs',
       'No compatible worker',
       'Over budget',
+      'Waiting for a backend',
       'Suspended',
       'Suspended',
     ])
@@ -646,7 +648,7 @@ describe('a suspended run', () => {
     const markup = html(createElement(OverviewPage), [
       ['overview', '/overview', overview],
       counted('status:running waits:person', 1),
-      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget', 3),
+      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend', 3),
     ])
     expect(textOf(markup)).toContain('1 Running 1 Awaiting input 3 Suspended')
   })
@@ -728,4 +730,46 @@ describe('money', () => {
     expect(text).toMatch(/Total at least \$4.00.*payments 3 10 \$3.00 75 % None 1 10 unknown – All others 1 10 \$1.00 25 %/)
     expect(text).toContain('at least $4.00 of $5.00')
   })
+})
+describe('a backend', () => {
+  const idle = { name: 'openai', team: null, state: 'idle', limits: null, learnedLimit: null, pausedUntil: null, inFlight: 0, waiting: 0 }
+  const quiet = { ...idle, recentCalls: 0, errorRate: null, refusalRate: null, rejectionRate: null, openBreakers: [], versions: [] }
+  const page = (...rows: object[]) =>
+    html(createElement(BackendsPage), [['backends', '/backends', { rows: rows.map(row => ({ ...quiet, ...row })) }]])
+
+  it('shows its limits, load, rates, breakers and versions, with problems first', () => {
+    const open = {
+      team: 'red',
+      state: 'open',
+      limits: { concurrency: 40, callsPerMinute: null, tokensPerMinute: 2_000_000, slowAfterMs: null, weights: { red: 3, blue: 2 } },
+      learnedLimit: 18,
+      inFlight: 1,
+      waiting: 1_200,
+      errorRate: 0.5,
+      refusalRate: 0.001,
+      rejectionRate: 0,
+      openBreakers: [{ signal: 'errors', openedAt: time, description: 'Calls fail.' }],
+      versions: [{ model: 'large', version: 'large-2', since: time, previous: 'large-1' }],
+    }
+    const text = textOf(page({ name: 'a-first' }, open))
+    expect(text).toMatch(
+      /Breaker open openai Calls fail. Opened .* red 40 in flight 2,000,000 tokens.min weight 3 18 1 1,200 50 % &lt; 1 % 0 %/,
+    )
+    expect(text).toMatch(/large-2 for large since 202\d-.*, previously large-1 Idle a-first – not declared – – – – – – –/)
+  })
+  it('keeps what a team wrote as text', () => {
+    const text = '<a href="//example.org">\u202e</a>'
+    const markup = page({
+      name: text,
+      team: 'constructor',
+      state: 'constructor',
+      limits: { concurrency: -1, callsPerMinute: null, tokensPerMinute: 2 ** 63, slowAfterMs: -9e14, weights: {} },
+      pausedUntil: '9999-12-31T23:59:59.9999999+00:00',
+      openBreakers: [{ signal: 'quality', openedAt: '0001-01-01T00:00:00+00:00', description: text }],
+      versions: [{ model: text, version: text, since: time, previous: text }],
+    })
+    expect(linksOf(markup)).toEqual([])
+    expect(textOf(markup)).not.toMatch(/\u202e|NaN|weight/)
+  })
+  it('is explained while there is none', () => expect(textOf(page())).toContain('No backend is in use'))
 })

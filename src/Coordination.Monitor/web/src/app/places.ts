@@ -46,7 +46,14 @@ const entries: readonly Entry[] = [
       { href: '/effects', name: 'Effects', icon: 'bolt', key: 'e', byTenant: true },
     ],
   },
-  { name: 'Agents', icon: 'agents', tabs: [{ href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' }] },
+  {
+    name: 'Agents',
+    icon: 'agents',
+    tabs: [
+      { href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' },
+      { href: '/backends', name: 'Models and providers', icon: 'bolt', key: 'b', also: 'backends rate limits circuit breakers' },
+    ],
+  },
   { name: 'Spend', icon: 'coin', tabs: [{ href: '/spend', name: 'Spend', icon: 'coin', key: 'm', also: 'usage cost tokens budgets' }] },
   {
     name: 'System',

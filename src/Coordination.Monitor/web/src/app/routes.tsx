@@ -31,6 +31,7 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/dead-letters/:group', page(letters, 'GroupPage')],
   ['/agents', page(agents, 'AgentsPage')],
   ['/agents/:type', page(agents, 'AgentPage')],
+  ['/backends', page(agents, 'BackendsPage')],
   ['/spend', page(() => import('../spend/SpendPage'), 'SpendPage')],
   ['/flow', page(() => import('../flow/FlowPage'), 'FlowPage')],
   ['/operations', page(operations, 'OperationsPage')],

@@ -31,6 +31,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   notice: { icon: 'warn', word: 'Notification failed' },
   budget: { icon: 'coin', word: 'Budget' },
   spend: { icon: 'coin', word: 'Spend alert' },
+  breaker: { icon: 'bolt', word: 'Circuit breaker' },
 }
 
 const AttentionItem = ({ item }: { item: Attention }) => (
@@ -115,7 +116,7 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
 
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
 const waitingForPeople = 'status:running waits:person'
-const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget'
+const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend'
 const suspendedRuns = `status:running -waits:person ${suspensions}`
 
 interface Tile {

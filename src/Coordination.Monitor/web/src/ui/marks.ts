@@ -30,6 +30,7 @@ export const suspensionMarks: Record<SuspensionReason, Mark> = {
   'child-runs': { tone: 'idle', icon: 'flow', word: 'Waiting for child runs' },
   'no-compatible-worker': { tone: 'bad', icon: 'warn', word: 'No compatible worker' },
   budget: { tone: 'warn', icon: 'coin', word: 'Over budget' },
+  backend: { tone: 'warn', icon: 'hourglass', word: 'Waiting for a backend' },
 }
 export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
 /** A kind of wait that this page does not know is a suspension, too. */

@@ -1,0 +1,34 @@
+using Coordination.Persistence;
+
+namespace Coordination.Operations;
+
+/// <summary>Reads the backends for the monitor. A database that lacks their tables has none.</summary>
+internal sealed class BackendReads
+{
+    private readonly Reads reads;
+    private readonly BackendAdmin admin;
+    private readonly Shared<BackendList> shared;
+
+    public BackendReads(Reads reads, BackendAdmin admin, TimeProvider time)
+    {
+        (this.reads, this.admin) = (reads, admin);
+        shared = new(time, TimeSpan.FromSeconds(1), async token => new BackendList(await ReadAsync(BackendAdmin.Kept, token)));
+    }
+
+    public Task<BackendList> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
+
+    /// <summary>Lists the backends that may have an open breaker.</summary>
+    public Task<IReadOnlyList<BackendView>> ActiveAsync(CancellationToken cancellationToken) =>
+        ReadAsync(BackendAdmin.Active, cancellationToken);
+
+    private async Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken)
+    {
+        var hasTables = new Statement(
+            reads.Dialect.IsEmbedded ? "SELECT 1 FROM sqlite_master WHERE name = @table" : "SELECT 1 WHERE to_regclass(@table) IS NOT NULL",
+            ("table", reads.Dialect.Table("backend_state"), ColumnKind.Text)
+        );
+        return await reads.QueryAsync(hasTables, _ => 1, cancellationToken) is []
+            ? []
+            : await reads.QueryAsync(admin.Listing(usedWithin), row => BackendView.Of(admin.Read(row)), cancellationToken);
+    }
+}
