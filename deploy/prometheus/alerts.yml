@@ -74,6 +74,22 @@ groups:
         annotations:
           summary: 'A budget is nearly or fully used, agents are in a loop, or a chain is expensive.'
           description: 'The monitor''s inbox and the view `coord_v1_spend_alerts` name the budget or the run.'
+      - alert: CoordinationBreakerIsOpen
+        expr: max by (backend, team, signal) (coordination_backend_breakers_open) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A circuit breaker is open. For `errors`, calls use their fallback or wait. For `slowness` and `quality`, only calls of the affected agent type that have a fallback use it.'
+          description: '`coordination backends show NAME` names the cause. The breaker closes when two probes succeed.'
+      - alert: CoordinationRetriesHaveDoubled
+        expr: sum by (backend, agent_type) (rate(coordination_backend_calls_total{first="false", outcome!="blocked"}[1h])) / sum by (backend, agent_type) (rate(coordination_backend_calls_total{first="true", outcome!="blocked"}[1h])) > 2 * sum by (backend, agent_type) (rate(coordination_backend_calls_total{first="false", outcome!="blocked"}[7d])) / sum by (backend, agent_type) (rate(coordination_backend_calls_total{first="true", outcome!="blocked"}[7d])) > 0.05
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The retry ratio of the last hour is more than twice that of the last 7 days.'
+          description: 'Run `coordination backends show NAME`, and check the provider. Retries can hide a fault while runs still succeed.'
       - alert: CoordinationLeasesAreNotRenewed
         expr: sum(rate(coordination_worker_renew_failures_total[5m])) > 0
         for: 2m

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using Coordination.Host.Agents;
+using Coordination.Host.Backends;
 using Coordination.Host.Ballots;
 using Coordination.Host.Budgets;
 using Coordination.Host.DeadLetters;
@@ -35,6 +36,7 @@ internal static class CoordinationCommand
         root.Add(BudgetsCommand.Build(terminal));
         root.Add(PricesCommand.Build(terminal));
         root.Add(SpendCommand.Build(terminal));
+        root.Add(BackendsCommand.Build(terminal));
         root.Add(EffectsCommand.Build(terminal));
         root.Add(JournalCommand.Build(terminal));
         root.Add(BallotsCommand.Build(terminal));

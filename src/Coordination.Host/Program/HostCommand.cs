@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Host.Backends;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Logging;
 using Coordination.Host.Migrations;
@@ -6,6 +7,7 @@ using Coordination.Host.Settings;
 using Coordination.Host.Startup;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Host.Serving;
@@ -138,6 +140,8 @@ internal static class HostCommand
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.AddHosted(settings);
         builder.Services.AddTelemetry(settings.Configuration);
+        builder.Services.TryAddSingleton<BackendAdmin>();
+        builder.Services.AddSingleton<BackendGauges>().AddHostedService<BackendReporter>();
         if (settings.Monitor.Enabled)
             builder.AddMonitor(settings.Monitor);
         var app = builder.Build();

@@ -32,6 +32,8 @@ internal sealed class Office : IAsyncDisposable
 
     public PriceClient Prices => services.GetRequiredService<PriceClient>();
 
+    public BackendAdmin Backends => services.GetRequiredService<BackendAdmin>();
+
     public IUnitOfWorkFactory Units => services.GetRequiredService<IUnitOfWorkFactory>();
 
     public KnownStops KnownStops => services.GetRequiredService<KnownStops>();

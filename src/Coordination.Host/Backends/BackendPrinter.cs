@@ -1,0 +1,80 @@
+using System.Globalization;
+using Coordination.Host.CommandLine;
+
+namespace Coordination.Host.Backends;
+
+/// <summary>Prints backends for people.</summary>
+internal static class BackendPrinter
+{
+    public static void List(IReadOnlyList<BackendView> rows, Output output)
+    {
+        var table = Output.Table("backend", "team", "state", "learned", "in flight", "waiting", "errors", "refused", "rejected", "limits");
+        foreach (var row in rows)
+        {
+            table.AddTextRow(
+                Text.Bounded(row.Name, 200),
+                row.Team,
+                row.State,
+                $"{row.LearnedLimit}",
+                $"{row.InFlight}",
+                $"{row.Waiting}",
+                Percent(row.ErrorRate),
+                Percent(row.RefusalRate),
+                Percent(row.RejectionRate),
+                Describe(row.Limits)
+            );
+        }
+        output.Table(table, rows.Count, int.MaxValue, "backend");
+    }
+
+    /// <summary>Prints the entries of one backend.</summary>
+    public static void Show(IReadOnlyList<BackendStatus> entries, Output output)
+    {
+        Print("backend", entries[0].Name);
+        if (entries[0].Set is { } set)
+            Print("settings", $"{Describe(BackendLimits.Of(set))} (set by {entries[0].SetBy})");
+        foreach (var row in entries.Select(BackendView.Of))
+        {
+            output.Line("");
+            if (row.Team is not null)
+                Print("team", row.Team);
+            Print("state", row.State);
+            Print("limits", Describe(row.Limits));
+            Print("learned", row.LearnedLimit is { } learned ? $"concurrency {learned}" : "no limit");
+            if (row.PausedUntil is not null)
+                Print("paused", $"until {Output.When(row.PausedUntil)}");
+            Print("load", $"{row.InFlight} in flight and {row.Waiting} waiting in {row.Processes} process(es)");
+            if (row.RecentCalls > 0)
+                Print("recent", $"{row.RecentCalls} call(s), {Percent(row.ErrorRate)} errors, {Percent(row.RefusalRate)} refused");
+            if (row.RejectionRate is not null)
+                Print("rejected", $"{Percent(row.RejectionRate)} of the checked answers");
+            foreach (var breaker in row.OpenBreakers)
+                Print("breaker", $"open since {Output.When(breaker.OpenedAt)}. {breaker.Description}");
+            foreach (var model in row.Versions)
+            {
+                var before = model.Previous is null ? "" : $" (previously {model.Previous})";
+                Print("model", $"{model.Model} answers as {model.Version} since {Output.When(model.Since)}{before}");
+            }
+        }
+
+        // A team's text must not start a line of its own.
+        void Print(string label, string value) => output.Line($"{label, -10}{Text.Bounded(value, 2_000)}");
+    }
+
+    public static string Describe(BackendLimits? limits)
+    {
+        if (limits is null)
+            return "not declared";
+        string?[] parts =
+        [
+            limits.Concurrency is { } concurrency ? $"concurrency {concurrency}" : null,
+            limits.CallsPerMinute is { } calls ? $"{calls} calls/min" : null,
+            limits.TokensPerMinute is { } tokens ? $"{tokens} tokens/min" : null,
+            limits.SlowAfterMs is { } ms ? $"slow after {(ms % 1_000 == 0 ? $"{ms / 1_000}s" : $"{ms}ms")}" : null,
+            .. limits.Weights.Select(weight => $"weight {weight.Key}={weight.Value}"),
+        ];
+        return string.Join(", ", parts.OfType<string>().DefaultIfEmpty("no limits"));
+    }
+
+    private static string? Percent(double? rate) => rate?.ToString("0.#%", CultureInfo.InvariantCulture);
+}
