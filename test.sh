@@ -30,6 +30,7 @@ Broker and database tests run on real servers:
                     matrix      1,000 processes killed around effects
                     ballots     1,000 hosts of ballots killed
                     budgets     100 spenders, 5,000 model calls and killed workers under shared budgets
+                    backends    512 steps on a hidden rate limit, and an outage with restarted workers
                     broker      a broker that is away for ten minutes
                     step        a step of five minutes
                     properties  30,000 random courses of runs and ballots, 3,000 replays of records

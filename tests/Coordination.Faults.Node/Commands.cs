@@ -10,7 +10,11 @@ internal static class Commands
     {
         while (await Console.In.ReadLineAsync() is { } line)
         {
-            if (await person.ObeysAsync(line) || await treasurer.TryHandleAsync(line))
+            if (
+                await person.ObeysAsync(line)
+                || await treasurer.TryHandleAsync(line)
+                || await Backends.BackendWork.TrySubmitAsync(line, client)
+            )
             {
                 continue;
             }

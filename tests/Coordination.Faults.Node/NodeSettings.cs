@@ -55,8 +55,11 @@ internal sealed record NodeSettings
     /// <summary>How many attempts of a type they carry out at a time.</summary>
     public int DayPlaces { get; init; }
 
-    /// <summary>The address of the scripted model provider; null outside the budget suite.</summary>
+    /// <summary>The address of the scripted model provider; null outside the suites of budgets and backends.</summary>
     public string? Provider { get; init; }
+
+    /// <summary>A worker's slots in the suites of backends; null outside them.</summary>
+    public int? AskerSlots { get; init; }
 
     public static NodeSettings Read(string roles) =>
         new()
@@ -79,6 +82,7 @@ internal sealed record NodeSettings
             TreeTime = TimeSpan.FromSeconds(Environment.GetEnvironmentVariable("FAULTS_TREES") is null ? 0 : Number("FAULTS_TREE_S")),
             Lease = TimeSpan.FromSeconds(Number("FAULTS_LEASE_S")),
             Provider = Environment.GetEnvironmentVariable("FAULTS_PROVIDER"),
+            AskerSlots = Environment.GetEnvironmentVariable("FAULTS_ASKER_SLOTS") is null ? null : Number("FAULTS_ASKER_SLOTS"),
             DayContract = Environment.GetEnvironmentVariable("FAULTS_DAY"),
             DayPlaces = Environment.GetEnvironmentVariable("FAULTS_DAY") is null ? 0 : Number("FAULTS_DAY_PLACES"),
         };

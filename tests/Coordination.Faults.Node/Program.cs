@@ -1,5 +1,6 @@
 using Coordination.Faults.Node;
 using Coordination.Faults.Node.Agents;
+using Coordination.Faults.Node.Backends;
 using Coordination.Faults.Node.Ballots;
 using Coordination.Faults.Node.Budgets;
 using Coordination.Faults.Node.Day;
@@ -52,7 +53,8 @@ builder.Services.AddCoordination(backbone =>
             runs.QueueAllowance = TimeSpan.FromSeconds(settings.DayContract is null ? 8 : 1);
             runs.LookAfter = TimeSpan.FromSeconds(10);
             foreach (
-                var type in settings.Provider is not null ? BudgetWork.AgentTypes
+                var type in settings.AskerSlots is not null ? [Asker.AgentType]
+                : settings.Provider is not null ? BudgetWork.AgentTypes
                 : settings.DayContract is not null ? DayWork.AgentTypes
                 : settings.Sink is null ? Work.AgentTypes
                 : settings.Trees.Count > 0 ? TreeWork.AgentTypes
@@ -76,7 +78,11 @@ builder.Services.AddCoordination(backbone =>
 });
 if (settings.Roles.Contains("worker"))
 {
-    if (settings.Provider is { } provider)
+    if (settings.AskerSlots is { } slots)
+    {
+        BackendWork.AddAgent(builder.Services, new Uri(settings.Provider!), slots);
+    }
+    else if (settings.Provider is { } provider)
     {
         BudgetWork.AddAgents(builder.Services, new Uri(provider));
     }

@@ -1,10 +1,12 @@
 using System.Globalization;
 using Coordination.Faults;
+using Coordination.Faults.Backends;
 using Coordination.Faults.Ballots;
 using Coordination.Faults.Budgets;
 using Coordination.Faults.Day;
 using Coordination.Faults.Matrix;
 using Coordination.Faults.Trees;
+using Coordination.Faults.Versions;
 
 const string Usage = """
     The fault suite by hand:
@@ -39,6 +41,15 @@ const string Usage = """
         --short       12 spenders, 120 calls, one kill at each point
         --full        100 spenders, 5,000 calls, six kills at each point, some minutes
         --not-strict  a control: the plan's budget underestimates its calls, and the suite must fail
+    Three workers on an undeclared model endpoint with a hidden concurrency limit (UPS-12):
+      Coordination.Faults --quota [--short | --full] [--release VERSION]
+        --short    48 steps of 4 calls, a limit of 10
+        --full     512 steps of 8 calls, a limit of 20, two minutes
+        --release  the workers of that release, such as 0.2.0; it only reports their figures, after six minutes at most
+    Three workers on declared backends: a kill after a fallback's answer, a Retry-After, an outage with restarts (UPS-05 to 09):
+      Coordination.Faults --outage [--short | --full]
+        --short    a pause of 5 s, an outage of 10 s, one restart
+        --full     a pause of 10 s, an outage of 45 s, two restarts, under three minutes
     The matrix or the ballots with an earlier version of the product, which today's replaces in the middle:
         --earlier PROGRAM   Coordination.Faults.Node as that version builds it
     Exit code: 0 no violation, 1 violations or a run that proves nothing, 2 unknown argument.
@@ -69,6 +80,26 @@ if (args is ["--budgets", .. var options])
     if (Array.IndexOf(options, "--seed") is >= 0 and var at)
         settings = settings with { Seed = Number(options[at + 1]) };
     var found = await new BudgetSuite(settings, Tell).RunAsync(CancellationToken.None);
+    Console.WriteLine(found.Summary());
+    return found.Violations.Count == 0 ? 0 : 1;
+}
+
+if (args is ["--quota" or "--outage", .. var form])
+{
+    var release = args[0] == "--quota" && form is [.., "--release", var version] && Releases.Commits.ContainsKey(version) ? version : null;
+    if (form[..^(release is null ? 0 : 2)] is not ([] or ["--short" or "--full"]))
+    {
+        Console.Error.WriteLine($"Unknown arguments {string.Join(' ', form)}.\n{Usage}");
+        return 2;
+    }
+
+    var isFull = form.Contains("--full");
+    var found =
+        args[0] == "--quota"
+            ? await new QuotaSuite((isFull ? QuotaSettings.Full : QuotaSettings.Short) with { Release = release }, Tell).RunAsync(
+                CancellationToken.None
+            )
+            : await new OutageSuite(isFull ? OutageSettings.Full : OutageSettings.Short, Tell).RunAsync(CancellationToken.None);
     Console.WriteLine(found.Summary());
     return found.Violations.Count == 0 ? 0 : 1;
 }

@@ -50,6 +50,15 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_FAULTS", "long"),
         },
+        new(
+            "backends",
+            "512 steps on a hidden rate limit, and an outage with restarted workers",
+            Faults,
+            ["-class", "*.Workers_that_share_a_backend"]
+        )
+        {
+            Environment = With("COORDINATION_FAULTS", "long"),
+        },
         new("broker", "a broker that is away for ten minutes", EndToEnd, ["-class", "*.A_broker_that_is_away"])
         {
             Environment = With("COORDINATION_FAULTS_BROKER_DOWN_SECONDS", "600"),

@@ -1,4 +1,5 @@
 using Coordination.Contracts.V1;
+using Coordination.Faults.Node.Outside;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 

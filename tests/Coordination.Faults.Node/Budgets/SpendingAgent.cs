@@ -1,3 +1,4 @@
+using Coordination.Faults.Node.Outside;
 using Coordination.Workers;
 
 namespace Coordination.Faults.Node.Budgets;

@@ -15,7 +15,13 @@ public sealed class EarlierVersion : IAsyncDisposable
 
     /// <param name="commit">All forty digits: by them alone a server gives out a single commit.</param>
     /// <param name="within">A folder of the clone.</param>
-    public static async Task<EarlierVersion> BuildAsync(string commit, string within, CancellationToken ct)
+    /// <param name="adapt">Changes the program before it is built. It gets the folders of today's project and of the earlier one.</param>
+    public static async Task<EarlierVersion> BuildAsync(
+        string commit,
+        string within,
+        CancellationToken ct,
+        Action<string, string>? adapt = null
+    )
     {
         var clone = (await RunAsync("git", within, ct, "rev-parse", "--show-toplevel")).Output.Trim();
         if (clone.Length == 0)
@@ -38,6 +44,7 @@ public sealed class EarlierVersion : IAsyncDisposable
             var archive = Path.Combine(version.folder.FullName, "source.tar");
             Check(await RunAsync("git", clone, ct, "archive", "--format=tar", $"--output={archive}", commit));
             await TarFile.ExtractToDirectoryAsync(archive, version.folder.FullName, overwriteFiles: false, ct);
+            adapt?.Invoke(Path.Combine(clone, "tests", Project), Path.Combine(version.folder.FullName, "tests", Project));
             Check(
                 await RunAsync(
                     "dotnet",

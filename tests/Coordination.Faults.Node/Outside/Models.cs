@@ -4,7 +4,7 @@ using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using OpenAI;
 
-namespace Coordination.Faults.Node.Budgets;
+namespace Coordination.Faults.Node.Outside;
 
 /// <summary>Calls the suite's provider through the OpenAI SDK. All prompts have one size, so the checker can compute their estimates.</summary>
 internal sealed class Models : IDisposable
@@ -15,7 +15,9 @@ internal sealed class Models : IDisposable
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly OpenAIClient sdk;
 
-    public Models(Uri provider) =>
+    public Models(Uri provider)
+    {
+        http.DefaultRequestHeaders.Add("X-Process", $"{Environment.ProcessId}");
         sdk = new OpenAIClient(
             new ApiKeyCredential("scripted-key"),
             new OpenAIClientOptions
@@ -25,13 +27,21 @@ internal sealed class Models : IDisposable
                 RetryPolicy = new ClientRetryPolicy(maxRetries: 0),
             }
         );
+    }
 
-    /// <summary>The provider bills the call to the first word of the prompt.</summary>
+    public IChatClient Named(string model) => sdk.GetChatClient(model).AsIChatClient();
+
+    /// <summary>The provider takes the agent type and the run from the first words of the prompt.</summary>
+    public static Task<ChatResponse> AskAsync(AgentContext context, IChatClient model, int number)
+    {
+        var prompt = $"{context.AgentType} {context.RunId} {number} ".PadRight(PromptBytes, '.');
+        return context.Ask(model, [new ChatMessage(ChatRole.User, prompt)], new ChatOptions { MaxOutputTokens = MaxOutputTokens });
+    }
+
     public async Task AskAsync(AgentContext context, string model, int number)
     {
-        using var client = sdk.GetChatClient(model).AsIChatClient();
-        var prompt = $"{context.AgentType} {context.RunId} {number} ".PadRight(PromptBytes, '.');
-        await context.Ask(client, [new ChatMessage(ChatRole.User, prompt)], new ChatOptions { MaxOutputTokens = MaxOutputTokens });
+        using var client = Named(model);
+        await AskAsync(context, client, number);
     }
 
     public void Dispose() => http.Dispose();
