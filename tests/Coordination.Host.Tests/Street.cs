@@ -240,7 +240,8 @@ public sealed class Street : IAsyncLifetime
     public async Task<IServiceProvider> StartAsync(string team, string agentType) =>
         (await StartAsync(team, services => services.AddAgent<Worker>(agentType))).Services;
 
-    private async Task<IHost> StartAsync(string team, Action<IServiceCollection> agents)
+    /// <summary>Starts a program of the team with these agents.</summary>
+    public async Task<IHost> StartAsync(string team, Action<IServiceCollection> agents)
     {
         var process = Process(Logins[team].Broker, Logins[team].Database, _ => { }, agents);
         await process.StartAsync(Cancel);
