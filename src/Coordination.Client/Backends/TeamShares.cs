@@ -30,9 +30,11 @@ internal static class TeamShares
         var free = set.Concurrency - row.Others.Sum(other => other.Held);
         var elapsed = TimeSpan.FromSeconds(Math.Clamp((row.Now - state.RefilledAt)?.TotalSeconds ?? 0, 0, Recall.TotalSeconds));
         var shortFor = TimeSpan.FromTicks(Math.Clamp((state.ShortFor + (free < share ? elapsed : -elapsed / 10)).Ticks, 0, Recall.Ticks));
+        // A team keeps the part of its share that it holds already, whatever the others claim to hold.
+        var held = state.Members.Values.Sum(member => member.Held);
         var limits = new BackendSettings
         {
-            Concurrency = free < share && shortFor < Recall ? Math.Max(0, free!.Value) : share,
+            Concurrency = free < share && shortFor < Recall ? Math.Clamp(Math.Max(free!.Value, held), 0, share!.Value) : share,
             CallsPerMinute = (int?)Part(set.CallsPerMinute),
             TokensPerMinute = Part(set.TokensPerMinute),
         };
