@@ -71,6 +71,11 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         journal.ThrowIfLost();
         var intent = call.Intent;
         var verdict = CallErrors.Read(error, scope.RetryAfter, scope.Status, intent.Tool.Class == EffectClass.Keyed);
+        if (IsUnreadableAnswer(call, error, scope, verdict))
+        {
+            verdict = new CallVerdict(Certain: false, Retryable: true, ReasonCode.Degraded, "The provider's answer could not be read.");
+        }
+
         var state = ledger.Find(intent.Key)!;
         // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
         var isOwn =
@@ -169,6 +174,17 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             settings.Logger.EffectFailed(error, intent.Tool.Id, intent.ScopeText, call.Number, verdict.Code, verdict.Detail);
         }
     }
+
+    /// <summary>
+    /// Whether a provider has answered HTTP 200 with a body that its SDK cannot read, such as a proxy's HTML page. For a declared backend or a model with a fallback
+    /// that is the provider's error. Any other model fails at once.
+    /// </summary>
+    private static bool IsUnreadableAnswer(PlannedCall call, Exception error, EffectScope scope, CallVerdict verdict) =>
+        call is { Model: not null } and ({ HasFallback: true } or { Guard.IsDeclared: true })
+        && verdict is { Retryable: false, Certain: false }
+        && scope.WasAnswered
+        && error is not EffectFailure
+        && !HasErrorStatus(error, scope);
 
     /// <summary>A fallback answers after any retryable error and an exhausted quota, but not instead of a short wait for a busy backend.</summary>
     private static bool YieldsToFallback(CallVerdict verdict, bool isExcused) =>

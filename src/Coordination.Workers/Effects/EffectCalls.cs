@@ -9,6 +9,7 @@ internal sealed class EffectCalls(
     SessionSettings settings,
     StepJournal journal,
     EffectLedger ledger,
+    ModelKeys models,
     StepFailures failures,
     Suspension suspension
 )
@@ -18,7 +19,7 @@ internal sealed class EffectCalls(
 
     private readonly DecisionGate decisions = new(journal, failures);
     private readonly OncePerGate oncePer = new(settings, journal, failures);
-    private readonly BackendGate backends = new(settings, failures, suspension);
+    private readonly BackendGate backends = new(settings, models, failures, suspension);
     private readonly CallOutcomes outcomes = new(settings, journal, ledger, failures);
 
     /// <summary>The gates in order. A change between a gate's check and the intent's commit fails the commit, and the same gate reports it.</summary>

@@ -22,6 +22,20 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
     public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
 
+    /// <summary>Whether the journal has answers that this attempt has not asked for, as when its prompts contain the time. Each replay then pays again.</summary>
+    public bool HasUnusedAnswers
+    {
+        get
+        {
+            lock (gate)
+            {
+                return ledger
+                    .Where(call => call.Status == EffectStatus.Succeeded && StopScopes.IsModelCall(call.Tool))
+                    .Any(call => !taken.Contains(call.Key));
+            }
+        }
+    }
+
     /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
     /// <param name="hash">The prompt's hash.</param>
     /// <param name="to">The model that the call addresses, and its fallbacks.</param>

@@ -41,6 +41,9 @@ internal sealed class EffectScope
     /// <summary>Hears of every HTTP 429 inside the call, with its <c>Retry-After</c>.</summary>
     public Action<TimeSpan?>? OnRateLimit { get; init; }
 
+    /// <summary>Whether a request of the call has got a successful HTTP status.</summary>
+    public bool WasAnswered { get; set; }
+
     /// <summary>Whether this call or one that encloses it holds a permit of the backend.</summary>
     public bool Holds(string backend) => Backend == backend || Outer?.Holds(backend) is true;
 

@@ -37,6 +37,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         {
             case { IsSuccessStatusCode: true }:
                 RetryAfterHints.Forget();
+                EffectScope.Current?.WasAnswered = true;
                 break;
             case { } refused:
                 RetryAfterHints.Observe(refused.Headers);

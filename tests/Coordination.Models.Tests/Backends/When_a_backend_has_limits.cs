@@ -94,6 +94,31 @@ public sealed class When_a_backend_has_limits
     }
 
     [Fact, Trait("req", "UPS-12")]
+    public async Task A_step_whose_prompts_change_is_not_suspended_again_to_pay_without_end()
+    {
+        var overlap = new Overlap();
+        await using var provider = ScriptedProvider.Start(async (_, _) => Reply.Text($"{await overlap.TryAsync(400)}"));
+        await using var worker = await Fleet.StartAsync(main => main.MaxConcurrency = 1);
+        var (model, executions) = (provider.Client(WireFormat.OpenAIChat).AtBackend("main"), 0);
+        var job = worker.Define(async context =>
+        {
+            executions++;
+            await Task.WhenAll(
+                Enumerable.Range(0, 12).Select(_ => context.Ask(model, [new(Microsoft.Extensions.AI.ChatRole.User, $"{Guid.NewGuid()}")]))
+            );
+            return "done";
+        });
+
+        var run = await worker.Runs.SubmitAsync(
+            Plan.Named("test").Step("step", "agent", job, timeout: TimeSpan.FromSeconds(14)),
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+        (await worker.OutputAsync(run)).ShouldBe("done");
+        executions.ShouldBeInRange(2, 3);
+    }
+
+    [Fact, Trait("req", "UPS-12")]
     public async Task No_more_steps_start_than_it_can_serve()
     {
         var (free, started) = (new TaskCompletionSource<string>(), 0);

@@ -68,6 +68,32 @@ public sealed class When_a_model_has_a_fallback
         spare.Requests.ShouldBeEmpty();
     }
 
+    [Theory, Trait("req", "UPS-01"), Trait("req", "UPS-07")]
+    [InlineData(WireFormat.OpenAIChat, "<html>Welcome</html>")]
+    [InlineData(WireFormat.OpenAIChat, "{}")]
+    [InlineData(WireFormat.Anthropic, "<html>Welcome</html>")]
+    public async Task It_answers_after_an_HTTP_200_that_the_SDK_cannot_read(WireFormat format, string body)
+    {
+        await using var provider = ScriptedProvider.Start(_ => Reply.Text("spare"));
+        await using var worker = await Fleet.StartAsync();
+        var garbled = provider.Client(format, "garbled", new() { Handler = new Garbling(body) });
+
+        (await worker.AnswerOfAsync(garbled.Or(provider.Client(WireFormat.Anthropic)))).ShouldBe("spare");
+        (await worker.EndAsync(await worker.AskAsync(garbled))).Status.ShouldBe("failed");
+
+        provider.Requests.Count(request => request.Model == "garbled").ShouldBe(2);
+    }
+
+    private sealed class Garbling(string body) : DelegatingHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            response.Content = new StringContent(body);
+            return response;
+        }
+    }
+
     [Fact, Trait("req", "UPS-07")]
     public async Task It_answers_while_an_operator_stops_the_first_model()
     {

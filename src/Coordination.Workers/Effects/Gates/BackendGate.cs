@@ -13,7 +13,7 @@ internal sealed record BackendAccess(BackendSync Sync, BackendMetrics Metrics, G
 /// Takes a permit from the call's backend and holds it until the call ends. A call waits for it in its slot at first, and then suspends its step. An open breaker
 /// or a long pause refuses the call with a failure that suspends the step unless the agent catches it.
 /// </summary>
-internal sealed class BackendGate(SessionSettings settings, StepFailures failures, Suspension suspension) : ICallGate
+internal sealed class BackendGate(SessionSettings settings, ModelKeys models, StepFailures failures, Suspension suspension) : ICallGate
 {
     private static readonly TimeSpan MaxInSlot = TimeSpan.FromSeconds(30);
 
@@ -134,7 +134,10 @@ internal sealed class BackendGate(SessionSettings settings, StepFailures failure
             await ((Task)permit.Decided)
                 .WaitAsync(PollInterval, settings.Time, either.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var mustLeave = IsOutOfPatience(started) || either.IsCancellationRequested || suspension.BlocksCaller;
+            var mustLeave =
+                (IsOutOfPatience(started) && (permit.Request.HasFallback || MaySuspend))
+                || either.IsCancellationRequested
+                || suspension.BlocksCaller;
             if (mustLeave && permit.Backend.Withdraw(permit))
             {
                 stop.ThrowIfCancellationRequested();
@@ -146,21 +149,19 @@ internal sealed class BackendGate(SessionSettings settings, StepFailures failure
         return true;
     }
 
-    /// <summary>
-    /// An attempt spends at most a quarter of its timeout on waiting, because a resumed attempt gets the whole timeout again. Inside a call that cannot be repeated
-    /// it keeps waiting, since a suspension would leave that call in doubt.
-    /// </summary>
+    /// <summary>A suspension would leave an enclosing call that cannot be repeated in doubt, and would make a step whose replays ask anew pay without end.</summary>
+    private bool MaySuspend => EffectScope.Current is not { MustFinish: true } && !models.HasUnusedAnswers;
+
+    /// <summary>An attempt spends at most a quarter of its timeout on waiting, because a resumed attempt gets the whole timeout again.</summary>
     private bool IsOutOfPatience(long started)
     {
         lock (gate)
         {
             var now = settings.Time.GetTimestamp();
             waited = (waited.Total + settings.Time.GetElapsedTime(Math.Max(started, waited.Until), now), now);
-            return EffectScope.Current is not { MustFinish: true }
-                && (
-                    settings.Time.GetElapsedTime(started, now) > MaxInSlot
-                    || waited.Total.TotalMilliseconds * 4 > settings.Command.TimeoutMs
-                );
+            return (
+                settings.Time.GetElapsedTime(started, now) > MaxInSlot || waited.Total.TotalMilliseconds * 4 > settings.Command.TimeoutMs
+            );
         }
     }
 }

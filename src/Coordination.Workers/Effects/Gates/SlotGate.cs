@@ -19,9 +19,12 @@ internal sealed class SlotGate(SessionSettings settings, StepJournal journal, St
         }
 
         var failure = failures.Of(call.Intent, call.Known?.Code ?? ReasonCode.RateLimited, retryable: true, pause, call.Known?.Detail);
-        if (call.Guard is { IsDeclared: true, IsPaused: true } backend)
+        if (call.Guard is { IsDeclared: true } backend)
         {
-            failure.Obstacle = new BackendObstacle(backend.Name, BackendObstacle.Pause);
+            failure.Obstacle = new BackendObstacle(
+                backend.Name,
+                backend.IsPaused ? BackendObstacle.Pause : $"has failed its last call: {failure.Detail}"
+            );
             backend.Suspended(settings.Backends!.Step, pause);
         }
 
