@@ -87,7 +87,7 @@ public sealed class The_page_about_backends : IAsyncLifetime
             async () =>
             {
                 await SubmitAsync("declared");
-                return (waitsFor = await QueryAsync("SELECT waiting_on FROM coord_v1_steps WHERE waiting_on LIKE 'backend%'")) is not null;
+                return (waitsFor = await QueryAsync("SELECT waiting_on FROM coord_v1_steps WHERE waiting_on LIKE '%breaker%'")) is not null;
             },
             Soon,
             "a step to wait for the backend",
