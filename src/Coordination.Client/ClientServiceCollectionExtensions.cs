@@ -53,6 +53,8 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<BudgetClient>();
         services.TryAddSingleton<PriceClient>();
         services.TryAddSingleton<BackendAdmin>();
+        services.TryAddSingleton<LockAdmin>();
+        services.TryAddSingleton(all => new RecordClient(all.GetRequiredService<IUnitOfWorkFactory>()));
         return services;
     }
 }

@@ -29,6 +29,14 @@ internal static class Bounds
     /// <summary>30 days.</summary>
     public const long DeadlineMs = 2_592_000_000;
 
+    /// <summary>Locks and shared records of one step or run.</summary>
+    public const int Locks = 8;
+    public const int LockNameLength = 200;
+
+    /// <summary>24 hours.</summary>
+    public const long HoldMs = 86_400_000;
+    public const int FairnessKeyLength = 100;
+
     /// <summary>Agents one step is asked of.</summary>
     public const int AgentsOfStep = 9;
 

@@ -12,9 +12,13 @@ public static class ContractCatalog
 
     static ContractCatalog()
     {
+        // Version 2 has the members of version 1 from minor version 5 on.
+        var submit = Describe<SubmitRun>();
+        LockedSubmit = submit with { Major = 2, Minor = submit.Minor - 5 };
         All =
         [
-            Describe<SubmitRun>(),
+            submit,
+            LockedSubmit,
             Describe<RunAccepted>(),
             Describe<RunRejected>(),
             Describe<CancelRun>(),
@@ -50,7 +54,7 @@ public static class ContractCatalog
             Describe<BallotTimerDue>(),
         ];
         ById = All.ToDictionary(contract => contract.Id, StringComparer.Ordinal);
-        ByType = All.ToDictionary(contract => contract.Type);
+        ByType = All.Where(contract => contract != LockedSubmit).ToDictionary(contract => contract.Type);
         Names = new HashSet<string>(All.Select(contract => contract.Name), StringComparer.Ordinal);
     }
 
@@ -78,6 +82,13 @@ public static class ContractCatalog
 
     /// <inheritdoc cref="For(Type)"/>
     public static ContractInfo For<T>() => For(typeof(T));
+
+    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission whose plan has locks or shared records.</summary>
+    /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
+    public static ContractInfo Of(object message) => message is SubmitRun { Plan.UsesLocks: true } ? LockedSubmit : For(message.GetType());
+
+    /// <summary><c>run.submit.v2</c>, which hosts that do not know locks cannot read.</summary>
+    internal static ContractInfo LockedSubmit { get; }
 
     internal static bool KnowsName(string name) => Names.Contains(name);
 

@@ -36,7 +36,7 @@ public static class ContractReader
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
     public static IReadOnlyList<Problem> Check(object message)
     {
-        var contract = ContractCatalog.For(message.GetType());
+        var contract = ContractCatalog.Of(message);
         var minor = contract.Minor.ToString(CultureInfo.InvariantCulture);
         return Read(contract.Id, minor, ContractJson.Serialize(message, contract.Type), ContractLimits.Default).Problems;
     }
@@ -102,6 +102,15 @@ public static class ContractReader
             }
 
             var message = JsonSerializer.Deserialize(body.Span, Reading.GetTypeInfo(contract.Type))!;
+            if (contract.Major < ContractCatalog.Of(message).Major)
+            {
+                return Refused(
+                    contract,
+                    "plan",
+                    $"has locks or shared records, which an older host would ignore. Send it as {ContractCatalog.LockedSubmit.Id}."
+                );
+            }
+
             var broken = ContractRules.Check(message, closedLists: !newer);
             return new ContractReading
             {

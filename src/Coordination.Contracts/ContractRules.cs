@@ -71,8 +71,11 @@ public static class ContractRules
             case CompensateStep m:
                 StepRules.Check(m, findings);
                 break;
-            case CancelStep or StepCompensated:
-                StepRules.Step((IStepMessage)message, findings);
+            case StepCompensated compensated:
+                StepRules.Check(compensated, findings);
+                break;
+            case CancelStep cancelStep:
+                StepRules.Step(cancelStep, findings);
                 break;
             case AgentAnnounced m:
                 StepRules.Check(m, findings);

@@ -138,6 +138,14 @@ internal sealed class Findings(bool closedLists)
     private static readonly string[] EffectClasses = ["irreversible", "pure", "idempotent", "keyed", "probed"];
 
     /// <summary>What may be done with an outside action whose end is not known.</summary>
+    public void Priority(string path, string? value)
+    {
+        if (closedLists && value is not (null or "low" or "normal" or "high"))
+        {
+            Fault(path, "must be low, normal or high");
+        }
+    }
+
     public void EffectClass(string path, string value)
     {
         if (closedLists && !EffectClasses.Contains(value, StringComparer.Ordinal))

@@ -15,6 +15,7 @@ public static class MessageRights
         All =
         [
             Of<SubmitRun>(MessageSenders.Program, MessageReceiver.Runs),
+            new(ContractCatalog.LockedSubmit, MessageSenders.Program, MessageReceiver.Runs),
             Of<RunAccepted>(MessageSenders.Host, MessageReceiver.Everyone),
             Of<RunRejected>(MessageSenders.Host, MessageReceiver.Everyone),
             Of<CancelRun>(MessageSenders.Submitter | MessageSenders.Person, MessageReceiver.Runs),

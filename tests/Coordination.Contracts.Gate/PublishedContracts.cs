@@ -35,7 +35,7 @@ public sealed class PublishedContracts(string root)
             WriteNew("Schemas", contract, contract.Schema);
             var info = ContractCatalog.Find(contract.Id)!;
             var samples = new JsonObject();
-            foreach (var (name, message) in SampleMessages.Of(info.Type))
+            foreach (var (name, message) in SampleMessages.Of(info))
             {
                 samples[name] = JsonNode.Parse(ContractJson.Serialize(message));
             }

@@ -9,9 +9,9 @@ public static class SampleMessages
     private static readonly Guid Run = Guid.Parse("0198c5a0-7c1e-7d52-9a3b-2f6d1e0c4b5a");
     private static readonly Guid OtherRun = Guid.Parse("0198c5a0-8d2f-7e63-8b4c-3a7e2f1d5c6b");
 
-    public static IReadOnlyList<(string Name, object Message)> Of(Type type)
+    public static IReadOnlyList<(string Name, object Message)> Of(ContractInfo contract)
     {
-        var pair = All.First(pair => pair.Minimal.GetType() == type);
+        var pair = All.First(pair => ContractCatalog.Of(pair.Minimal) == contract);
         return [("minimal", pair.Minimal), ("full", pair.Full)];
     }
 
@@ -30,6 +30,33 @@ public static class SampleMessages
                 Plan = plan,
             },
             FullSubmit()
+        );
+        var full = FullSubmit();
+        yield return (
+            new SubmitRun
+            {
+                RunId = Run,
+                Requester = "helpdesk",
+                Plan = plan with { Locks = ["ticket/4711"] },
+            },
+            full with
+            {
+                Plan = full.Plan with
+                {
+                    Locks = ["ledger", "account/17"],
+                    HoldMs = 7_200_000,
+                    Steps =
+                    [
+                        full.Plan.Steps[0],
+                        full.Plan.Steps[1] with
+                        {
+                            Locks = ["ledger"],
+                            Records = ["account/{/category}"],
+                            HoldMs = 600_000,
+                        },
+                    ],
+                },
+            }
         );
         yield return (
             new RunAccepted { RunId = Run },
@@ -182,6 +209,8 @@ public static class SampleMessages
             RunId = Run,
             Requester = "helpdesk",
             BusinessScope = "ticket/4711",
+            Priority = "high",
+            FairnessKey = "acme",
             Parent = new RunParent
             {
                 RunId = OtherRun,
@@ -214,6 +243,11 @@ public static class SampleMessages
     private static IEnumerable<(object Minimal, object Full)> StepSamples()
     {
         const string Step = "refund";
+        var records = new Dictionary<string, RecordValue>
+        {
+            ["account/17"] = new() { Version = 3, Value = Json("""{"cents":500}""") },
+        };
+        var changed = new Dictionary<string, JsonElement> { ["account/17"] = Json("""{"cents":1750}""") };
         var execute = new ExecuteStep
         {
             RunId = Run,
@@ -233,6 +267,10 @@ public static class SampleMessages
                 Answers = new Dictionary<string, JsonElement> { ["approve"] = Json("true") },
                 Decision = new StepDecision { BallotId = OtherRun, Option = "refund" },
                 Budgeted = true,
+                FencingToken = 4_711,
+                Records = records,
+                Priority = "high",
+                FairnessKey = "acme",
                 Retry = new RetryPolicy
                 {
                     MaxAttempts = 10,
@@ -278,6 +316,7 @@ public static class SampleMessages
                 Output = Json("""{"refundId":"r-1","amountCents":1250}"""),
                 Missing = ["the letter"],
                 Forgotten = ["refund@1 (JBSWY3DPEHPK3PXP)"],
+                Records = changed,
                 WorkedMs = 1_200,
             }
         );
@@ -347,14 +386,25 @@ public static class SampleMessages
             Output = Json("null"),
             TimeoutMs = 60_000,
         };
-        yield return (compensate, compensate with { Input = Json("""{"note":"undo"}"""), Output = Json("""{"refundId":"r-1"}""") });
+        yield return (
+            compensate,
+            compensate with
+            {
+                Input = Json("""{"note":"undo"}"""),
+                Output = Json("""{"refundId":"r-1"}"""),
+                FencingToken = 4_711,
+                Records = records,
+                Priority = "high",
+                FairnessKey = "acme",
+            }
+        );
         var compensated = new StepCompensated
         {
             RunId = Run,
             StepId = Step,
             Attempt = 1,
         };
-        yield return (compensated, compensated with { Attempt = 2, WorkedMs = 300 });
+        yield return (compensated, compensated with { Attempt = 2, WorkedMs = 300, Records = changed });
         var agent = new AgentAnnounced
         {
             AgentType = "refund",

@@ -10,7 +10,7 @@ namespace Coordination.Contracts.Tests;
 internal static partial class Bodies
 {
     public static JsonObject Full(string contractId) =>
-        JsonNode.Parse(ContractJson.Serialize(SampleMessages.Of(ContractCatalog.Find(contractId)!.Type)[1].Message))!.AsObject();
+        JsonNode.Parse(ContractJson.Serialize(SampleMessages.Of(ContractCatalog.Find(contractId)!)[1].Message))!.AsObject();
 
     /// <summary>Puts a value at a path such as <c>plan.steps[1].id</c>.</summary>
     public static void Set(JsonNode body, string path, JsonNode? value)

@@ -66,7 +66,7 @@ public sealed class EvolutionTests
     [Trait("req", "CTR-06")]
     public void No_required_member_is_ever_defaulted(string id)
     {
-        var minimal = JsonNode.Parse(ContractJson.Serialize(Gate.SampleMessages.Of(ContractCatalog.Find(id)!.Type)[0].Message))!.AsObject();
+        var minimal = JsonNode.Parse(ContractJson.Serialize(Gate.SampleMessages.Of(ContractCatalog.Find(id)!)[0].Message))!.AsObject();
         foreach (var name in minimal.Select(member => member.Key).ToList())
         {
             var body = minimal.DeepClone().AsObject();
@@ -102,7 +102,7 @@ public sealed class EvolutionTests
     [Trait("req", "CTR-05")]
     public void An_unknown_major_version_is_unsupported_and_an_unknown_name_invalid(string id)
     {
-        var next = id[..^1] + "2";
+        var next = id[..^1] + "9";
         Bodies.Read(next, Bodies.Full(id)).Reason.ShouldBe(ReasonCode.UnsupportedVersion);
         Bodies.Read("x" + id, Bodies.Full(id)).Reason.ShouldBe(ReasonCode.ContractInvalid);
     }

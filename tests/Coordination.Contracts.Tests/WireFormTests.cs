@@ -15,7 +15,7 @@ public sealed class WireFormTests
     {
         var contract = ContractCatalog.Find(id)!;
         var published = new PublishedContracts(Repository.Path("src/Coordination.Contracts")).Samples();
-        foreach (var (name, message) in SampleMessages.Of(contract.Type))
+        foreach (var (name, message) in SampleMessages.Of(contract))
         {
             var golden = published.Single(sample => sample.Id == id && sample.Minor == contract.Minor && sample.Name == name);
 
@@ -26,7 +26,7 @@ public sealed class WireFormTests
     [Theory, MemberData(nameof(Ids))]
     public void A_message_reads_back_to_the_same_bytes(string id)
     {
-        foreach (var (_, message) in SampleMessages.Of(ContractCatalog.Find(id)!.Type))
+        foreach (var (_, message) in SampleMessages.Of(ContractCatalog.Find(id)!))
         {
             var body = ContractJson.Serialize(message);
 

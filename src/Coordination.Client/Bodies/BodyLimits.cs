@@ -18,7 +18,7 @@ internal static class BodyLimits
     /// <summary>Returns the problems that a receiver would report if the message were sent with its large parts inline.</summary>
     public static IReadOnlyList<Problem> Check(object message)
     {
-        var contract = ContractCatalog.For(message.GetType());
+        var contract = ContractCatalog.Of(message);
         return ContractReader.Read(contract.Id, $"{contract.Minor}", ContractJson.Serialize(message, contract.Type), WholeMessage).Problems;
     }
 }

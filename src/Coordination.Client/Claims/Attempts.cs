@@ -7,10 +7,10 @@ namespace Coordination.Client;
 
 /// <summary>
 /// The dispatcher's side of the table <c>step_claim</c>. A worker inserts an attempt's row when it claims the command, so an ordinary step costs its run no write here.
-/// The dispatcher writes the row only if a command has waited long (open to any worker) or is withdrawn (done). Both sides insert the same key, so the first commit wins
+/// The dispatcher writes the row only if a command has waited long or has locks (open to any worker) or is withdrawn (done). Both sides insert the same key, so the first commit wins
 /// and the other side sees it.
 /// </summary>
-internal sealed class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string>> localAgentTypes, TimeProvider time)
+internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerable<string>> localAgentTypes, TimeProvider time)
 {
     private readonly SqlDialect sql = units.Dialect;
 
@@ -309,4 +309,7 @@ internal enum AttemptState
 
     /// <summary>The attempt ended, but its result has not arrived.</summary>
     Over,
+
+    /// <summary>No worker started the attempt in time, so the host has withdrawn it to release its locks.</summary>
+    Withdrawn,
 }

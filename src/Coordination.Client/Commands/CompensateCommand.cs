@@ -21,5 +21,9 @@ internal sealed record CompensateCommand : StepCommand
             Input = message.Input,
             Output = message.Output,
             TimeoutMs = message.TimeoutMs,
+            FencingToken = message.FencingToken,
+            Records = message.Records,
+            Priority = message.Priority,
+            FairnessKey = message.FairnessKey,
         };
 }

@@ -1,3 +1,5 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Client;
 
 /// <summary>
@@ -10,6 +12,18 @@ internal abstract record StepCommand
     public required int Attempt { get; init; }
     public required string AgentType { get; init; }
     public required long TimeoutMs { get; init; }
+
+    /// <summary>Set if a lock covers the step. A worker that claims the command replaces it with a new token.</summary>
+    public long? FencingToken { get; init; }
+
+    /// <summary>The step's shared records by name; null if it names none.</summary>
+    public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
+
+    /// <inheritdoc cref="ExecuteStep.Priority"/>
+    public string? Priority { get; init; }
+
+    /// <inheritdoc cref="ExecuteStep.FairnessKey"/>
+    public string? FairnessKey { get; init; }
 
     /// <summary>Identifies an attempt, together with run, step and number: a step and its compensation have separate claims and journals.</summary>
     public bool Compensating => this is CompensateCommand;

@@ -22,6 +22,10 @@ internal sealed record StoredCommand
     public DecisionToken? Decision { get; init; }
     public RetryPolicy? Retry { get; init; }
     public bool? Budgeted { get; init; }
+    public long? FencingToken { get; init; }
+    public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
+    public string? Priority { get; init; }
+    public string? FairnessKey { get; init; }
 
     /// <summary>Set for a vote.</summary>
     public int? Round { get; init; }
@@ -48,6 +52,10 @@ internal sealed record StoredCommand
             AgentType = command.AgentType,
             Input = default,
             TimeoutMs = command.TimeoutMs,
+            FencingToken = command.FencingToken,
+            Records = command.Records,
+            Priority = command.Priority,
+            FairnessKey = command.FairnessKey,
         };
         return command switch
         {
@@ -67,6 +75,15 @@ internal sealed record StoredCommand
     }
 
     private StepCommand Command =>
+        OfItsKind with
+        {
+            FencingToken = FencingToken,
+            Records = Records,
+            Priority = Priority,
+            FairnessKey = FairnessKey,
+        };
+
+    private StepCommand OfItsKind =>
         Round is { } round
             ? new VoteCommand
             {

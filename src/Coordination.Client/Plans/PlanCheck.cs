@@ -83,6 +83,8 @@ public static class PlanCheck
         foreach (var cycle in graph.Cycles())
             found.Add(ReasonCode.PlanCycle, "plan.steps", $"steps wait for each other: {string.Join(" -> ", cycle)}");
         CheckPivot(plan, graph, found);
+        if (LockNames.AreUsed(plan) || plan.HoldMs is not null || steps.Any(step => step.HoldMs is not null))
+            found.Problems.AddRange(LockCheck.OfPlanAlone.Problems(plan));
         return found.Problems;
     }
 

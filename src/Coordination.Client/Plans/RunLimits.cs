@@ -83,6 +83,15 @@ public sealed record RunLimits
     /// <summary>How often a run polls the state of an attempt without a result. A lost command or result is detected within this interval.</summary>
     internal TimeSpan LookAgain { get; init; } = TimeSpan.FromMinutes(4);
 
+    /// <summary>How long a step or run may hold its locks if its plan names no limit.</summary>
+    internal TimeSpan DefaultHold { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long a step may hold locks that other work waits for, before a worker has started it.</summary>
+    internal TimeSpan LockStartLimit { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a lock stays closed after a holder has ended in doubt, because its calls may still be on their way.</summary>
+    internal TimeSpan LockDelay { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long compensation is retried after the run has ended.</summary>
     public TimeSpan UndoFor { get; init; } = TimeSpan.FromDays(1);
 

@@ -18,6 +18,8 @@ public sealed class PlanBuilder
     private TimeSpan? deadline;
     private CallLimits? calls;
     private RunBudget? budget;
+    private IReadOnlyList<string>? runLocks;
+    private TimeSpan? runHold;
 
     internal PlanBuilder(string name) => this.name = name;
 
@@ -133,25 +135,69 @@ public sealed class PlanBuilder
     /// <param name="timeout">Time one attempt may take.</param>
     /// <param name="retry">The retry policy; by default the host's. Transient failures are retried beyond it, by default for a day after the run ends.</param>
     /// <exception cref="InvalidOperationException">The plan has no step yet.</exception>
-    public PlanBuilder UndoneBy(string agent, object? input = null, TimeSpan? timeout = null, RetryPolicy? retry = null)
+    public PlanBuilder UndoneBy(string agent, object? input = null, TimeSpan? timeout = null, RetryPolicy? retry = null) =>
+        ChangeLast(
+            nameof(UndoneBy),
+            step =>
+                step with
+                {
+                    Compensation = new CompensationPlan
+                    {
+                        AgentType = agent,
+                        Input = Json(input),
+                        TimeoutMs = Milliseconds(timeout),
+                        Retry = retry,
+                    },
+                }
+        );
+
+    /// <summary>
+    /// Adds locks to the last added step. The host grants all of them together before it sends the step, and releases them when the step ends. Its compensation takes
+    /// them again.
+    /// </summary>
+    /// <param name="names">Up to 8 together with the step's records. <c>{/id}</c> in a name is replaced by the input member <c>id</c>.</param>
+    /// <exception cref="InvalidOperationException">The plan has no step yet.</exception>
+    public PlanBuilder Locks(params IEnumerable<string> names) =>
+        ChangeLast(nameof(Locks), step => step with { Locks = Added(step.Locks, names) });
+
+    /// <summary>Names the shared records that the last added step reads and may change. Naming a record locks it.</summary>
+    /// <inheritdoc cref="Locks"/>
+    public PlanBuilder Records(params IEnumerable<string> names) =>
+        ChangeLast(nameof(Records), step => step with { Records = Added(step.Records, names) });
+
+    /// <summary>Sets how long the last added step may hold its locks before it fails with LOCK_TIMEOUT: 1 hour by default, 24 hours at most.</summary>
+    /// <exception cref="InvalidOperationException">The plan has no step yet.</exception>
+    public PlanBuilder HoldLimit(TimeSpan limit) => ChangeLast(nameof(HoldLimit), step => step with { HoldMs = Milliseconds(limit) });
+
+    /// <summary>Adds locks that the run holds from before its first step until it ends. Its steps and child runs may then use only these names.</summary>
+    /// <param name="names">Up to 8 names without placeholders.</param>
+    public PlanBuilder RunLocks(params IEnumerable<string> names)
+    {
+        runLocks = Added(runLocks, names);
+        return this;
+    }
+
+    /// <summary>Sets how long the run may hold its locks before it fails with LOCK_TIMEOUT: 1 hour by default, 24 hours at most.</summary>
+    public PlanBuilder RunHoldLimit(TimeSpan limit)
+    {
+        runHold = limit;
+        return this;
+    }
+
+    private PlanBuilder ChangeLast(string method, Func<PlanStep, PlanStep> change)
     {
         if (steps.Count == 0)
         {
-            throw new InvalidOperationException("UndoneBy applies to the preceding step: call Step first.");
+            throw new InvalidOperationException($"{method} applies to the preceding step: call Step first.");
         }
 
-        steps[^1] = steps[^1] with
-        {
-            Compensation = new CompensationPlan
-            {
-                AgentType = agent,
-                Input = Json(input),
-                TimeoutMs = Milliseconds(timeout),
-                Retry = retry,
-            },
-        };
+        steps[^1] = change(steps[^1]);
         return this;
     }
+
+    // An unused member stays null, so that the plan keeps its hash.
+    private static string[]? Added(IReadOnlyList<string>? before, IEnumerable<string> names) =>
+        (before ?? []).Concat(names).ToArray() is { Length: > 0 } all ? all : null;
 
     /// <summary>Creates the plan from the steps added so far.</summary>
     public RunPlan Build() =>
@@ -162,6 +208,8 @@ public sealed class PlanBuilder
             DeadlineMs = Milliseconds(deadline),
             Calls = calls,
             Budget = budget,
+            Locks = runLocks,
+            HoldMs = Milliseconds(runHold),
         };
 
     /// <summary>As <see cref="Build"/>.</summary>

@@ -82,6 +82,8 @@ internal sealed class RunSubmissions(
                 Plan = plan,
                 Requester = options?.Requester ?? ThisProgram,
                 BusinessScope = options?.BusinessScope,
+                Priority = options?.Priority is { } priority ? EnumNames.Of(priority) : null,
+                FairnessKey = options?.FairnessKey,
                 Parent = parent?.Asks(call: null),
                 Origin = step?.Cause.Tenant == tenant ? step.Origin : null,
             }

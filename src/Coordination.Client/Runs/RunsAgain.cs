@@ -11,7 +11,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
     /// <summary>Returns the id of a run's rerun. It is deterministic, so repeated requests create only one run.</summary>
     public static Guid IdOf(Guid runId) => DerivedRun.IdOf(runId, $"again\n{runId:N}");
 
-    /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope and the team that can see the run.</summary>
+    /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope, the priority, the fairness key and the team that can see the run.</summary>
     /// <returns>The new run's id.</returns>
     /// <exception cref="ArgumentException">The run does not exist, or its plan's stored inputs are missing.</exception>
     public async Task<Guid> SubmitAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
@@ -19,7 +19,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
         var again = IdOf(runId);
         var found = await units.QueryAsync(
             new Statement(
-                $"SELECT tenant, requester, business_scope, plan, watched_by FROM {units.Dialect.Table("run")} WHERE run_id = @run",
+                $"SELECT tenant, requester, business_scope, plan, watched_by, priority, fairness_key FROM {units.Dialect.Table("run")} WHERE run_id = @run",
                 ("run", runId, ColumnKind.Uuid)
             ),
             row =>
@@ -28,7 +28,9 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
                     Requester: row.GetString(1),
                     Scope: row.IsDBNull(2) ? null : row.GetString(2),
                     Plan: row.GetString(3),
-                    Watchers: row.IsDBNull(4) ? "" : row.GetString(4)
+                    Watchers: row.IsDBNull(4) ? "" : row.GetString(4),
+                    Priority: row.IsDBNull(5) ? null : row.GetString(5),
+                    FairnessKey: row.IsDBNull(6) ? null : row.GetString(6)
                 ),
             cancellationToken
         );
@@ -44,6 +46,8 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
                 Plan = await WholeAsync(runId, run.Plan, cancellationToken),
                 Requester = run.Requester,
                 BusinessScope = run.Scope,
+                Priority = run.Priority,
+                FairnessKey = run.FairnessKey,
             }
         );
         await bodies.StoreAsync(again, submission.Bodies, isPayload: true, cancellationToken);

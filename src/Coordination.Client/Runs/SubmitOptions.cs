@@ -21,6 +21,15 @@ public sealed record SubmitOptions
     /// </summary>
     public bool Detached { get; init; }
 
+    /// <summary>The priority of the run's steps when they wait for a slot. Null means the priority of the parent run, or normal.</summary>
+    public RunPriority? Priority { get; init; }
+
+    /// <summary>
+    /// Whom the run serves, for example a customer: 1 to 100 characters. Within a tenant, the keys take turns when steps wait for a slot. Null means the key of the
+    /// parent run, if any.
+    /// </summary>
+    public string? FairnessKey { get; init; }
+
     /// <summary>After this moment the submission is not accepted any more.</summary>
     public DateTimeOffset? Deadline { get; init; }
 }

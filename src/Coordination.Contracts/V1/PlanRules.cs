@@ -17,6 +17,7 @@ internal static class PlanRules
             findings.Range(path + ".deadlineMs", deadline, 1, Bounds.DeadlineMs);
         }
 
+        findings.Range(path + ".holdMs", plan.HoldMs ?? 1, 1, Bounds.HoldMs);
         Calls(path + ".calls", plan.Calls, findings);
         if (plan.Budget is { } budget)
         {
@@ -93,6 +94,7 @@ internal static class PlanRules
             TimeoutAndRetry(path + ".compensation", compensation.TimeoutMs, compensation.Retry, findings);
         }
 
+        findings.Range(path + ".holdMs", step.HoldMs ?? 1, 1, Bounds.HoldMs);
         Several(path, step, findings);
         if (step.Decision is { } decision)
         {

@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks for a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
-[Contract("run.submit", 1, 4)]
+/// <remarks>A plan with locks or shared records is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
+[Contract("run.submit", 1, 5)]
 public sealed record SubmitRun : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -23,6 +24,12 @@ public sealed record SubmitRun : IRunMessage
 
     /// <summary>The step that submits the run, also if the run is detached. Absent: the parent, if any. Since 1.4.</summary>
     public RunOrigin? Origin { get; init; }
+
+    /// <summary><c>low</c>, <c>normal</c> or <c>high</c>: which steps start first when they wait for a slot. Absent: the parent's, or normal. Since 1.5.</summary>
+    public string? Priority { get; init; }
+
+    /// <summary>Within a tenant, runs with different keys take turns for slots. 1 to 100 characters. Absent: the parent's, if any. Since 1.5.</summary>
+    public string? FairnessKey { get; init; }
 }
 
 /// <summary>The step that asked for a run, which is then a child of the step's run.</summary>

@@ -22,6 +22,17 @@ public sealed record RunPlan
 
     /// <summary>What the run and all runs that it causes may spend. Inherited budgets apply too. Since 1.4.</summary>
     public RunBudget? Budget { get; init; }
+
+    /// <summary>
+    /// Up to 8 locks that the run holds from before its first step until it ends. Its steps and child runs may use only these names. Requires <c>run.submit.v2</c>.
+    /// </summary>
+    public IReadOnlyList<string>? Locks { get; init; }
+
+    /// <summary>How long the run may hold its locks, in milliseconds, at most 24 hours. Absent: 1 hour. Requires <c>run.submit.v2</c>.</summary>
+    public long? HoldMs { get; init; }
+
+    /// <summary>Whether a host that does not know locks would run the plan wrongly.</summary>
+    internal bool UsesLocks => Locks is { Count: > 0 } || Steps?.Any(step => step?.UsesLocks is true) is true;
 }
 
 /// <summary>How large the tree of a run may become by calls of its steps, before a person is asked.</summary>
@@ -86,6 +97,20 @@ public sealed record PlanStep
 
     /// <summary>A ballot has to allow the step before it is sent to an agent. Since 1.1.</summary>
     public DecisionPlan? Decision { get; init; }
+
+    /// <summary>
+    /// The locks that the step and its compensation hold, up to 8 together with <see cref="Records"/>. A name has 1 to 200 characters, and <c>{/pointer}</c> in it is
+    /// replaced by that value of the step's input. Requires <c>run.submit.v2</c>.
+    /// </summary>
+    public IReadOnlyList<string>? Locks { get; init; }
+
+    /// <summary>The shared records that the step reads and may change, named like <see cref="Locks"/>. Naming a record locks it. Requires <c>run.submit.v2</c>.</summary>
+    public IReadOnlyList<string>? Records { get; init; }
+
+    /// <summary>How long the step may hold its locks, in milliseconds, at most 24 hours. Absent: 1 hour. Requires <c>run.submit.v2</c>.</summary>
+    public long? HoldMs { get; init; }
+
+    internal bool UsesLocks => Locks is { Count: > 0 } || Records is { Count: > 0 };
 }
 
 /// <summary>When answers are the same, and who decides when they are not.</summary>

@@ -32,7 +32,18 @@ internal static class RunRules
             }
         }
 
+        Turn(message.Priority, message.FairnessKey, findings);
         PlanRules.Check("plan", message.Plan, findings);
+    }
+
+    /// <summary>Checks the members that decide whose turn it is when steps wait for a slot.</summary>
+    public static void Turn(string? priority, string? fairnessKey, Findings findings)
+    {
+        findings.Priority("priority", priority);
+        if (fairnessKey is not null)
+        {
+            findings.Text("fairnessKey", fairnessKey, Bounds.FairnessKeyLength);
+        }
     }
 
     public static void Check(RunAccepted message, Findings findings)

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks an agent type to carry out one attempt of a step.</summary>
-[Contract("step.execute", 1, 3)]
+[Contract("step.execute", 1, 4)]
 public sealed record ExecuteStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -27,6 +27,28 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>A budget covers the step's run, so the worker charges each paid call before it makes it. Since 1.3.</summary>
     public bool? Budgeted { get; init; }
+
+    /// <summary>Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can refuse their late calls. Since 1.4.</summary>
+    public long? FencingToken { get; init; }
+
+    /// <summary>The step's shared records by name. The result must then have the member <c>records</c>, even if nothing changed. Since 1.4.</summary>
+    public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.Priority"/>. Absent: normal. Since 1.4.</summary>
+    public string? Priority { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.4.</summary>
+    public string? FairnessKey { get; init; }
+}
+
+/// <summary>A shared record as it was when its lock was granted.</summary>
+public sealed record RecordValue
+{
+    /// <summary>Rises by one with every write; 0 if the record has never been written.</summary>
+    public required long Version { get; init; }
+
+    /// <summary>Any JSON. Absent: the record has no value.</summary>
+    public JsonElement? Value { get; init; }
 }
 
 /// <summary>A decision of a ballot, as those name it who act on it.</summary>
@@ -66,7 +88,7 @@ public sealed record StepProgress : IStepMessage
 }
 
 /// <summary>The attempt succeeded.</summary>
-[Contract("step.completed", 1, 2)]
+[Contract("step.completed", 1, 3)]
 public sealed record StepCompleted : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -84,6 +106,9 @@ public sealed record StepCompleted : IStepMessage
     /// Effects that the step has made before and did not ask for when it began again: they stay done. At most 20, for a person to read; absent when there are none. Since 1.2.
     /// </summary>
     public IReadOnlyList<string>? Forgotten { get; init; }
+
+    /// <summary>The new values of the shared records that were changed, by name. Required, even if empty, when the command had records. Since 1.3.</summary>
+    public IReadOnlyDictionary<string, JsonElement>? Records { get; init; }
 }
 
 /// <summary>The attempt (or a compensation) failed.</summary>
@@ -190,7 +215,7 @@ public sealed record CancelStep : IStepMessage
 }
 
 /// <summary>Asks an agent type to undo a completed step.</summary>
-[Contract("step.compensate", 1, 0)]
+[Contract("step.compensate", 1, 1)]
 public sealed record CompensateStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -202,10 +227,22 @@ public sealed record CompensateStep : IStepMessage
     /// <summary>What the step had returned.</summary>
     public required JsonElement Output { get; init; }
     public required long TimeoutMs { get; init; }
+
+    /// <summary>Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can refuse their late calls. Since 1.1.</summary>
+    public long? FencingToken { get; init; }
+
+    /// <summary>The step's shared records by name. The result must then have the member <c>records</c>, even if nothing changed. Since 1.1.</summary>
+    public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.Priority"/>. Absent: normal. Since 1.1.</summary>
+    public string? Priority { get; init; }
+
+    /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.1.</summary>
+    public string? FairnessKey { get; init; }
 }
 
 /// <summary>The step is undone.</summary>
-[Contract("step.compensated", 1, 1)]
+[Contract("step.compensated", 1, 2)]
 public sealed record StepCompensated : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -214,6 +251,9 @@ public sealed record StepCompensated : IStepMessage
 
     /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
     public long? WorkedMs { get; init; }
+
+    /// <summary>The new values of the shared records that were changed, by name. Required, even if empty, when the command had records. Since 1.2.</summary>
+    public IReadOnlyDictionary<string, JsonElement>? Records { get; init; }
 }
 
 /// <summary>An agent type is there: sent when a worker starts and with each heartbeat.</summary>

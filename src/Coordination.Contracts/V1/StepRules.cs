@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Contracts.V1;
 
 /// <summary>Rules of the messages about single steps and about agents.</summary>
@@ -31,6 +33,8 @@ internal static class StepRules
         }
 
         PlanRules.Retry("retry", message.Retry, findings);
+        Locked(message.FencingToken, message.Records, findings);
+        RunRules.Turn(message.Priority, message.FairnessKey, findings);
     }
 
     public static void Check(StepProgress message, Findings findings)
@@ -63,6 +67,37 @@ internal static class StepRules
         findings.AnyJson("output", message.Output);
         findings.Missing("missing", message.Missing, Bounds.MissingOfStep);
         findings.Missing("forgotten", message.Forgotten, Bounds.MissingOfStep);
+        Changed(message.Records, findings);
+    }
+
+    public static void Check(StepCompensated message, Findings findings)
+    {
+        Step(message, findings);
+        Changed(message.Records, findings);
+    }
+
+    private static void Locked(long? token, IReadOnlyDictionary<string, RecordValue>? records, Findings findings)
+    {
+        findings.Range("fencingToken", token ?? 1, 1, long.MaxValue);
+        if (records is null)
+        {
+            return;
+        }
+
+        findings.Count("records", records.Count, 0, Bounds.Locks);
+        foreach (var record in records)
+        {
+            findings.Range($"records.{record.Key}.version", record.Value.Version, 0, long.MaxValue);
+        }
+    }
+
+    // The run checks the names and sizes, so that a wrong result fails its step instead of becoming a dead letter.
+    private static void Changed(IReadOnlyDictionary<string, JsonElement>? records, Findings findings)
+    {
+        foreach (var record in records ?? new Dictionary<string, JsonElement>())
+        {
+            findings.AnyJson($"records.{record.Key}", record.Value);
+        }
     }
 
     public static void Check(StepFailed message, Findings findings)
@@ -124,6 +159,8 @@ internal static class StepRules
         findings.Object("input", message.Input);
         findings.AnyJson("output", message.Output);
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
+        Locked(message.FencingToken, message.Records, findings);
+        RunRules.Turn(message.Priority, message.FairnessKey, findings);
     }
 
     public static void Check(AgentAnnounced message, Findings findings)

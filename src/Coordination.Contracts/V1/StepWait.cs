@@ -19,7 +19,7 @@ public sealed record StepWait
     public required long WorkedMs { get; init; }
 }
 
-/// <summary>The reasons for which a worker suspends an attempt.</summary>
+/// <summary>The reasons for which a step is suspended.</summary>
 public static class WaitReason
 {
     /// <summary>A call may be retried only later.</summary>
@@ -43,9 +43,13 @@ public static class WaitReason
     /// <summary>A backend is at its limit or paused, or its circuit breaker is open.</summary>
     public const string Backend = "backend";
 
+    /// <summary>Another step or run holds a lock. The host reports this reason itself, before it sends the command.</summary>
+    public const string Lock = "lock";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
-    public static IReadOnlyList<string> All { get; } = [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Other];
+    public static IReadOnlyList<string> All { get; } =
+    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Other];
 }

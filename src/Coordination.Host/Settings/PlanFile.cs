@@ -50,7 +50,7 @@ internal static class PlanFile
         }
         if (Doubles(plan, "plan").ToList() is { Count: > 0 } doubles)
             return (null, doubles);
-        var contract = ContractCatalog.For<SubmitRun>();
+        var contract = ContractCatalog.Find("run.submit.v2")!;
         byte[] message;
         try
         {

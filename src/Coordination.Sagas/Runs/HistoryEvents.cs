@@ -44,6 +44,14 @@ internal static class HistoryEvents
 
     /// <summary>An answer was not accepted, and the question stays open.</summary>
     public const string AnswerRefused = "answer-refused";
+
+    /// <summary>A step or, without a step id, the run received all its locks.</summary>
+    public const string LockGranted = "lock-granted";
+    public const string LockReleased = "lock-released";
+
+    /// <summary>The hold limit passed, or an operator released the locks.</summary>
+    public const string LockRevoked = "lock-revoked";
+    public const string RecordWritten = "record-written";
     public const string StepDispatched = "step-dispatched";
 
     /// <summary>The attempt waits without a slot.</summary>

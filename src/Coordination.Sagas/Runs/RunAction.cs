@@ -3,6 +3,8 @@ using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Locks;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Runs;
 
@@ -58,6 +60,9 @@ public abstract record RunAction
 
     /// <summary>Publish an event of the run.</summary>
     public sealed record Publish(IRunMessage Message) : RunAction;
+
+    /// <summary>Store the next version of a shared record.</summary>
+    internal sealed record WriteRecord(RecordVersion Version) : RunAction;
 
     /// <summary>Append to the run's history.</summary>
     public sealed record Record(HistoryEntry Entry) : RunAction;
@@ -116,6 +121,22 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
 
     /// <summary>Whether the timer message is not the run's own timer, which is still pending.</summary>
     internal bool IsNotDue { get; init; }
+
+    /// <summary>The requests for locks that this decision grants, each with its shared records.</summary>
+    internal IReadOnlyDictionary<LockKey, Dictionary<string, RecordValue>> Granted { get; init; } =
+        ImmutableDictionary<LockKey, Dictionary<string, RecordValue>>.Empty;
+
+    /// <summary>The holds that an operator has released, with the operator's name.</summary>
+    internal IReadOnlyDictionary<LockKey, string> Revoked { get; init; } = ImmutableDictionary<LockKey, string>.Empty;
+
+    /// <summary>The teams, which may use only the lock names that they were granted. They are loaded only for a run with locks.</summary>
+    internal IEnumerable<Team> Teams { get; init; } = [];
+
+    /// <summary>The holder of locks above a new run.</summary>
+    internal LockScope? Outer { get; init; }
+
+    /// <summary>The login of the team that submits a new run.</summary>
+    internal string? Submitter { get; init; }
 
     /// <summary>Attempts that this decision withdraws before any worker has started them.</summary>
     internal IReadOnlySet<(string StepId, int Attempt)> Withdrawn { get; init; } = ImmutableHashSet<(string, int)>.Empty;

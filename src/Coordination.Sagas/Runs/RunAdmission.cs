@@ -20,7 +20,7 @@ internal abstract record SubmissionVerdict
     internal sealed record Reject(List<Problem> Problems) : SubmissionVerdict;
 }
 
-/// <summary>Checks a submission's sender, plan, tenant, run tree and business scope. It writes nothing.</summary>
+/// <summary>Checks a submission's sender, plan, tenant, locks, run tree and business scope. It writes nothing.</summary>
 internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams teams, DatabaseClock clock)
 {
     // The submission, the command and the reply each use one hop, and a message that arrives with none left is refused.
@@ -40,6 +40,8 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
         var isPlanInvalid = problems.Count > 0;
         if (!isPlanInvalid)
             problems.AddRange(await OfOtherTenantsAsync(submission.Plan, cause.Tenant, token));
+        if (!isPlanInvalid && LockNames.AreUsed(submission.Plan))
+            problems.AddRange(new LockCheck(parent?.Holder, team?.Login, (await teams.GetAsync(token)).Values).Problems(submission.Plan));
         if (
             parent is not null
             && RunTree.Refusal(submission, parent, await BoundAsync(work, submission.Parent!, parent, token)) is { } problem

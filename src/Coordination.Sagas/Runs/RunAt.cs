@@ -62,12 +62,13 @@ internal sealed record RunAt
                         IsEnding = true,
                     };
             case HistoryEvents.DeadlinePassed:
+            case HistoryEvents.LockRevoked when entry.StepId is null:
                 return IsEnding
                     ? this
                     : this with
                     {
                         Status = "compensating",
-                        Reason = ReasonCode.DeadlineExceeded,
+                        Reason = entry.Event == HistoryEvents.LockRevoked ? ReasonCode.LockTimeout : ReasonCode.DeadlineExceeded,
                         FailedStep = null,
                         IsEnding = true,
                     };
@@ -102,10 +103,12 @@ internal sealed record RunAt
                 id,
                 s => s.Waits(StepWords.Dispatched, entry) with { StartedAt = s.StartedAt ?? entry.At }
             ),
-            HistoryEvents.StepSuspended => Step(
+            HistoryEvents.StepSuspended => (
+                EndedAt is null && Said("status") == StepWords.CompensationWait ? this with { Status = "compensating" } : this
+            ).Step(
                 id,
                 s =>
-                    s with
+                    (Said("status") is { } status ? s.Waits(status, entry) : s) with
                     {
                         Wait = new(Said("reason")!, Said("for")!, entry.At, Said("remainingMs") is { } ms ? entry.At + Delay(ms) : null),
                     }

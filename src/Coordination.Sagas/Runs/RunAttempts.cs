@@ -37,13 +37,31 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
             RunTimerKind.Look => RunTimers.NextToPoll(run),
             _ => null,
         };
-        return sent is null
-            ? known
-            : known with
-            {
-                Poll = await PollAsync(work, Key(run, sent.Id, sent.Attempt, tenant), known.Now, cancellationToken),
-            };
+        if (sent is null)
+            return known;
+        var attempt = Key(run, sent.Id, sent.Attempt, tenant);
+        var isWithdrawn =
+            sent.StartLimit(known.Limits) <= known.Now
+            && await store.Locks.BlocksOthersAsync(work, tenant, sent.Locks!, cancellationToken)
+            && await WithdrawUnstartedAsync(work, run, attempt, cancellationToken);
+        return known with
+        {
+            Poll = isWithdrawn ? new AttemptPoll(AttemptState.Withdrawn) : await PollAsync(work, attempt, known.Now, cancellationToken),
+        };
     }
+
+    private async ValueTask<bool> WithdrawUnstartedAsync(
+        IUnitOfWork work,
+        RunState run,
+        AttemptKey attempt,
+        CancellationToken cancellationToken
+    ) =>
+        await attempts.AreClaimedAsync(work, attempt.AgentType, cancellationToken)
+            ? await attempts.WithdrawUnstartedAsync(work, attempt, KeepOf(run), cancellationToken)
+            : await window.WithdrawAsync(work, attempt, cancellationToken);
+
+    // A withdrawn command may still arrive until its run's deadline.
+    private static TimeSpan KeepOf(RunState run) => run.DeadlineAt - run.StartedAt;
 
     private async ValueTask<AttemptPoll> PollAsync(
         IUnitOfWork work,
@@ -55,17 +73,17 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
             ? await attempts.PollAsync(work, attempt, now, cancellationToken)
             : await window.PollAsync(work, attempt, cancellationToken);
 
-    /// <summary>Withdraws the attempts that the decision cancels, and returns those that no worker had begun.</summary>
+    /// <summary>Withdraws the attempts that a decision cancels, and returns those that no worker had begun.</summary>
     public async ValueTask<IReadOnlySet<(string StepId, int Attempt)>> WithdrawAsync(
         IUnitOfWork work,
         RunState run,
         string tenant,
-        Decision decision,
+        IEnumerable<RunAction.CancelStep> cancelled,
         CancellationToken cancellationToken
     )
     {
         var withdrawn = new HashSet<(string, int)>();
-        var stops = decision.Actions.OfType<RunAction.CancelStep>().ToLookup(stop => (stop.StepId, stop.Attempt));
+        var stops = cancelled.ToLookup(stop => (stop.StepId, stop.Attempt));
         var claimed = new HashSet<string>(StringComparer.Ordinal);
         foreach (var type in stops.Select(stop => stop.First().AgentType).Distinct(StringComparer.Ordinal))
         {
@@ -76,11 +94,12 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         {
             var (stepId, attempt) = stop.Key;
             var key = Key(run, stepId, attempt, tenant);
+            var force = stop.Any(one => one.Force);
             if (
-                claimed.Contains(key.AgentType)
-                    // The command may still arrive until its run's deadline.
-                    ? await attempts.WithdrawAsync(work, key, run.DeadlineAt - run.StartedAt, stop.Any(one => one.Force), cancellationToken)
-                    : await window.WithdrawAsync(work, key, cancellationToken)
+                !claimed.Contains(key.AgentType) ? await window.WithdrawAsync(work, key, cancellationToken)
+                : run.IsLocked(stepId) && run[stepId].Attempt == attempt
+                    ? await attempts.WithdrawLockedAsync(work, key, KeepOf(run), force, cancellationToken)
+                : await attempts.WithdrawAsync(work, key, KeepOf(run), force, cancellationToken)
             )
                 withdrawn.Add(stop.Key);
         }

@@ -1,4 +1,5 @@
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -50,8 +51,10 @@ internal static class RunClock
     public static RunState After(RunState run, RunPause paused)
     {
         DateTimeOffset? Moved(DateTimeOffset? time) => time + paused.For;
+        LockHold? Extended(LockHold? hold) => hold is null ? null : hold with { EndsAt = Moved(hold.EndsAt) };
         return run with
         {
+            Locks = run.Locks is { } locks ? locks with { Hold = Extended(locks.Hold) } : null,
             StoodUntil = paused.Until,
             DeadlineAt = run.DeadlineAt + paused.For,
             Steps =
@@ -62,6 +65,7 @@ internal static class RunClock
                         WaitEndsAt = Moved(step.WaitEndsAt),
                         LookAt = Moved(step.LookAt),
                         LookBy = Moved(step.LookBy),
+                        Locks = Extended(step.Locks),
                     }
                 ),
             ],

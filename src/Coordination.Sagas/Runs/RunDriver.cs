@@ -25,6 +25,7 @@ public sealed class RunDriver
     private readonly DatabaseClock clock;
     private readonly RunMetrics metrics;
     private readonly StopReach reach;
+    private readonly KnownTeams teams;
     private readonly Func<double> jitter;
     private readonly ILogger<RunDriver> logger;
 
@@ -44,7 +45,7 @@ public sealed class RunDriver
     )
     {
         (this.limits, this.store, this.mail, this.clock) = (limits, store, mail, clock);
-        (this.metrics, this.reach, this.jitter, this.logger) = (metrics, reach, jitter, logger);
+        (this.metrics, this.reach, this.teams, this.jitter, this.logger) = (metrics, reach, teams, jitter, logger);
         admission = new RunAdmission(limits, store, teams, clock);
         this.attempts = new RunAttempts(store, attempts, window, clock);
         writer = new RunWriter(store, mail, this.attempts, attempts, metrics, ends, logger);
@@ -85,7 +86,7 @@ public sealed class RunDriver
         where T : class, IRunMessage
     {
         var (saga, message, delivery) = (context.Saga, context.Message, RunDelivery.Of(context));
-        var (work, cause, team, token) = delivery;
+        var (work, cause, team, _) = delivery;
         // The sender must not learn that another tenant's run exists.
         if (cause.Tenant != saga.Tenant)
             throw UnknownRun(message);
@@ -93,15 +94,13 @@ public sealed class RunDriver
         if (team is not null && Watchers.Refusal(team, before, saga.WatchedBy, message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
 
-        var known = await FactsAsync(message, before, saga, delivery);
-        var decision = await DecideAsync();
-        // The run need not wait for an attempt that no worker has begun, so it decides again with that knowledge.
-        if (await attempts.WithdrawAsync(work, before, saga.Tenant, decision, token) is { Count: > 0 } withdrawn)
-        {
-            known = known with { Withdrawn = withdrawn };
-            decision = await DecideAsync();
-        }
-
+        var (decision, known) = await DecideAsync(
+            facts => RunRules.Decide(before, message, facts),
+            await FactsAsync(message, before, saga, delivery),
+            before,
+            isLockWake: message is RunTimerDue { Kind: LockWake.Kind },
+            delivery
+        );
         if (decision.Refusal is { } reason)
         {
             metrics.Stale(typeof(T).Name, reason);
@@ -112,15 +111,41 @@ public sealed class RunDriver
         await writer.WriteAsync(decision, before, known.Called, saga, delivery);
         if (TellsCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
             mail.NotifyParent(work, saga, cause, parent.RunId);
+    }
 
-        // Few decisions depend on child runs, so these are loaded only when the rules ask for them.
-        async ValueTask<Decision> DecideAsync()
+    /// <summary>Decides, loads what the decision turns out to depend on, and decides again from the same state until nothing new is learned.</summary>
+    private async ValueTask<(Decision Decision, RunContext Known)> DecideAsync(
+        Func<RunContext, Decision> decide,
+        RunContext known,
+        RunState? before,
+        bool isLockWake,
+        RunDelivery delivery
+    )
+    {
+        var (work, cause, _, token) = delivery;
+        var decision = decide(known);
+        var locking = decision.Next.Locks is null ? null : new RunLocking(store.Locks, decision.Next.RunId, before, isLockWake, delivery);
+        var cancelled = new HashSet<RunAction.CancelStep>();
+        while (await LearnAsync() is { } more)
+            decision = decide(known = more);
+        foreach (var next in locking is null ? [] : await locking.StoreAsync(limits))
+            mail.WakeForLocks(work, next, cause.Tenant);
+        return (decision, known);
+
+        async ValueTask<RunContext?> LearnAsync()
         {
-            var first = RunRules.Decide(before, message, known);
-            if (!first.NeedsChildren)
-                return first;
-            known = known with { Called = await store.ChildrenAsync(work, before.RunId, token) };
-            return RunRules.Decide(before, message, known);
+            // Few decisions depend on child runs, so these are loaded only when the rules ask for them.
+            if (decision.NeedsChildren)
+                return known with { Called = await store.ChildrenAsync(work, decision.Next.RunId, token) };
+            // The run need not wait for an attempt that no worker has begun.
+            var stops = decision.Actions.OfType<RunAction.CancelStep>().Where(cancelled.Add).ToList();
+            if (
+                before is not null
+                && stops.Count > 0
+                && await attempts.WithdrawAsync(work, before, cause.Tenant, stops, token) is { Count: > 0 } withdrawn
+            )
+                return known with { Withdrawn = known.Withdrawn.Union(withdrawn).ToHashSet() };
+            return locking is null ? null : await locking.ApplyAsync(decision, known);
         }
     }
 
@@ -158,17 +183,25 @@ public sealed class RunDriver
         saga.Tenant = cause.Tenant;
         saga.WatchedBy = Watchers.And(parent?.WatchedBy, team);
         saga.BusinessScope = submission.BusinessScope;
+        // A priority of a newer contract counts as normal.
+        saga.Priority = (submission.Priority ?? parent?.Priority) is ("low" or "high") and var priority ? priority : null;
+        saga.FairnessKey = submission.FairnessKey ?? parent?.FairnessKey;
         saga.TransactionId = cause.TransactionId;
         saga.Hops = cause.HopsLeft;
         saga.TraceParent = Activity.Current?.Id ?? cause.TraceParent;
-        var decision = RunRules.Start(
-            submission,
-            await ContextAsync(delivery) with
+        var (decision, _) = await DecideAsync(
+            facts => RunRules.Start(submission, facts),
+            await ContextAsync(delivery, LockNames.AreUsed(submission.Plan)) with
             {
                 // Only a running parent limits its child: compensation continues after the deadline.
                 Latest = submission.Parent?.Call is not null && parent is { Status: RunStatus.Running } ? parent.DeadlineAt : null,
                 Called = [],
-            }
+                Outer = parent?.Holder,
+                Submitter = team?.Login,
+            },
+            before: null,
+            isLockWake: false,
+            delivery
         );
         work.OnCommitted(() => metrics.Started(decision.Next));
         logger.RunStarted(submission.RunId, submission.Plan.Name, submission.Plan.Steps.Count);
@@ -179,7 +212,7 @@ public sealed class RunDriver
     private async ValueTask<RunContext> FactsAsync(IRunMessage message, RunState run, RunSaga saga, RunDelivery delivery)
     {
         var (work, _, _, token) = delivery;
-        var known = await ContextAsync(delivery);
+        var known = await ContextAsync(delivery, hasLocks: run.Locks is not null);
         var stops = await reach.OfAsync(RunClock.Of(run, saga.Tenant, saga.TransactionId), isTimeUp: message is RunTimerDue, token);
         known = known with { Pause = RunClock.PauseOf(run, stops, known.Now) };
         return message switch
@@ -197,6 +230,9 @@ public sealed class RunDriver
         };
     }
 
-    private async ValueTask<RunContext> ContextAsync(RunDelivery delivery) =>
-        new(await clock.NowWithinAsync(delivery.Work, delivery.Token), jitter(), limits);
+    private async ValueTask<RunContext> ContextAsync(RunDelivery delivery, bool hasLocks) =>
+        new(await clock.NowWithinAsync(delivery.Work, delivery.Token), jitter(), limits)
+        {
+            Teams = hasLocks ? (await teams.GetAsync(delivery.Token)).Values : [],
+        };
 }

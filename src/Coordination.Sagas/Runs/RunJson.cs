@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -19,6 +20,7 @@ namespace Coordination.Sagas.Runs;
 [JsonSerializable(typeof(RunPlan))]
 [JsonSerializable(typeof(RunState))]
 [JsonSerializable(typeof(RunEnding))]
+[JsonSerializable(typeof(RunLocks))]
 [JsonSerializable(typeof(ImmutableArray<StepState>))]
 [JsonSerializable(typeof(Dictionary<string, StepContent>))]
 [JsonSerializable(typeof(Dictionary<string, JsonElement>))]

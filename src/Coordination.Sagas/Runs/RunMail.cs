@@ -18,6 +18,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
     /// <param name="actions">The actions of the decision.</param>
     /// <param name="cause">The envelope of the message that caused the decision.</param>
     /// <param name="without">The agent types with external workers, which do not use the library.</param>
+    /// <param name="fencingToken">The token for the commands that a lock covers.</param>
     /// <param name="cancellationToken">Cancels.</param>
     public async ValueTask PostAsync(
         IUnitOfWork work,
@@ -26,6 +27,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         IReadOnlyList<RunAction> actions,
         Envelope cause,
         IReadOnlySet<string> without,
+        long? fencingToken,
         CancellationToken cancellationToken
     )
     {
@@ -34,7 +36,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             switch (action)
             {
                 case RunAction.Dispatch or RunAction.Compensate:
-                    var sent = Command(saga, run, action, cause);
+                    var sent = Command(saga, run, action, cause, without, fencingToken);
                     if (without.Contains(sent.AgentType) && HasReferences(sent.Message))
                     {
                         work.Send(TooLarge(sent.Message, sent.AgentType, sent.Envelope));
@@ -65,11 +67,14 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                     }
                     else
                     {
+                        // A worker of an earlier release would store the claim without its token and records, and a later worker could take that claim over.
+                        if (run.IsLocked(sent.Message.StepId))
+                            attempts.LeaveForAnyone(work, sent.Message, sent.AgentType, sent.Envelope);
                         work.Send(message);
                     }
                     break;
                 case RunAction.Leave left:
-                    var command = Command(saga, run, left.Command, cause);
+                    var command = Command(saga, run, left.Command, cause, without, fencingToken);
                     Store(work, run.RunId, left.Command);
                     attempts.LeaveForAnyone(work, command.Message, command.AgentType, command.Envelope);
                     break;
@@ -196,6 +201,9 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
             )
         );
 
+    /// <summary>Tells a run that it is next for a lock.</summary>
+    public void WakeForLocks(IUnitOfWork work, Guid runId, string tenant) => work.Send(LockWake.Of(envelopes, runId, tenant));
+
     private void CompensateChild(IUnitOfWork work, RunSaga saga, RunState run, RunAction.CompensateChild undo, Envelope cause)
     {
         var why = run switch
@@ -309,16 +317,31 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
         RunSaga saga,
         RunState run,
         RunAction command,
-        Envelope cause
+        Envelope cause,
+        IReadOnlySet<string> external,
+        long? fencingToken
     )
     {
         if (command is RunAction.Dispatch step)
         {
-            var execute = Execute(run, step) with { Budgeted = saga.Budgets is null ? null : true };
+            var execute = Execute(run, step, external.Contains(run[step.StepId].AgentType)) with
+            {
+                Budgeted = saga.Budgets is null ? null : true,
+                FencingToken = run.IsLocked(step.StepId) ? fencingToken : null,
+                Records = run[step.StepId].Records,
+                Priority = saga.Priority,
+                FairnessKey = saga.FairnessKey,
+            };
             return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
         }
         var undo = (RunAction.Compensate)command;
-        var compensate = Undo(run, undo);
+        var compensate = Undo(run, undo) with
+        {
+            FencingToken = run.IsLocked(undo.StepId) ? fencingToken : null,
+            Records = run[undo.StepId].Records,
+            Priority = saga.Priority,
+            FairnessKey = saga.FairnessKey,
+        };
         // After this deadline the run no longer waits for the compensation.
         return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
     }
@@ -326,14 +349,18 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
     private static TimeSpan TimeOf(RunAction command) =>
         command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;
 
-    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step) =>
+    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal) =>
         new()
         {
             RunId = run.RunId,
             StepId = step.StepId,
             Attempt = step.Attempt,
             AgentType = run[step.StepId].AgentType,
-            Contract = BodyContract.Of(run.Plan.Steps.First(s => s.Id == step.StepId).Contract ?? run[step.StepId].Contract, step.Input),
+            Contract = BodyContract.Of(
+                run.Plan.Steps.First(s => s.Id == step.StepId).Contract ?? run[step.StepId].Contract,
+                step.Input,
+                hasRecords: !isExternal && run[step.StepId].Records is not null
+            ),
             Input = step.Input,
             TimeoutMs = Milliseconds(step.Timeout),
             Answers = step.Answers,

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
@@ -19,6 +20,10 @@ internal sealed class RunMetrics : IDisposable
     private readonly Histogram<double> waited;
     private readonly Histogram<double> worked;
     private readonly Histogram<double> suspended;
+    private readonly Histogram<double> lockWaited;
+    private readonly Histogram<double> lockHeld;
+    private readonly Counter<long> lockRevoked;
+    private readonly Counter<long> recordsWritten;
 
     public RunMetrics()
     {
@@ -43,6 +48,36 @@ internal sealed class RunMetrics : IDisposable
             "Time a step spent waiting for something other than a slot, by agent type and reason"
         );
         worked = meter.CreateDuration("coordination.steps.worked", "Time an attempt spent in a worker, by agent type");
+        lockWaited = meter.CreateDuration("coordination.locks.waited", "Time from a request for locks to its grant");
+        lockHeld = meter.CreateDuration("coordination.locks.held", "Time from a grant of locks to their release");
+        lockRevoked = meter.CreateCounter<long>(
+            "coordination.locks.revoked",
+            "{hold}",
+            "Holds ended by force, by cause: limit or operator"
+        );
+        recordsWritten = meter.CreateCounter<long>(
+            "coordination.records.written",
+            "{version}",
+            "Versions of shared records that steps wrote"
+        );
+    }
+
+    /// <summary>Counts the events of locks and shared records in a committed decision.</summary>
+    public void Locks(IEnumerable<HistoryEntry> entries)
+    {
+        foreach (var (_, type, _, _, data) in entries)
+        {
+            if (type == HistoryEvents.LockGranted)
+                lockWaited.Record(Seconds(data["lockWaitMs"]));
+            else if (type == HistoryEvents.LockReleased)
+                lockHeld.Record(Seconds(data["heldMs"]));
+            else if (type == HistoryEvents.LockRevoked)
+                lockRevoked.Add(1, Tag("cause", data.ContainsKey("by") ? "operator" : "limit"));
+            else if (type == HistoryEvents.RecordWritten)
+                recordsWritten.Add(1);
+        }
+
+        static double Seconds(string milliseconds) => long.Parse(milliseconds, CultureInfo.InvariantCulture) / 1_000.0;
     }
 
     public void Started(RunState run)

@@ -9,6 +9,7 @@ namespace Coordination.Sagas.Runs;
 /// always give the same decision.
 /// <list type="number">
 /// <item>A step is sent to its agent type as soon as all its dependencies are done; independent steps run in parallel.</item>
+/// <item>A step with locks is sent only when all of them are granted, and keeps them until it ends.</item>
 /// <item>A step with several agents is done when their outputs agree. If they differ, or if a step needs a decision first, voters decide.</item>
 /// <item>A failed attempt is retried with backoff (full jitter) as its policy allows. If an optional step fails permanently, only
 /// its dependents are skipped.</item>
@@ -39,6 +40,7 @@ public static class RunRules
                 Steps = [.. plan.Steps.Select(s => new StepState { Id = s.Id, AgentType = s.AgentType })],
                 StartedAt = context.Now,
                 DeadlineAt = context.Now + deadline,
+                Locks = RunTurn.InitialLocks(plan, context),
             },
             context
         );

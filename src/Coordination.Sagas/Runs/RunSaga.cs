@@ -75,6 +75,22 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The ids of the run's own and inherited budgets, separated by spaces; null if there are none.</summary>
     public string? Budgets { get; set; }
 
+    /// <summary>The run's own or inherited priority; null means normal.</summary>
+    public string? Priority { get; set; }
+
+    /// <summary>The run's own or inherited fairness key.</summary>
+    public string? FairnessKey { get; set; }
+
+    /// <summary>The run's lock state as JSON; null unless the plan has locks or the run is below a holder.</summary>
+    public string? Locks { get; set; }
+
+    /// <summary>Equals <see cref="Version"/> in a run with locks. A constraint requires that, so a host that does not know locks cannot change such a run.</summary>
+    public int? LockVersion
+    {
+        get => Locks is null ? null : Version;
+        set => _ = value;
+    }
+
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
@@ -98,6 +114,7 @@ public sealed class RunSaga : SagaStateMachineInstance
             FailedStep = FailedStep,
             Ending = Ending is null ? null : JsonSerializer.Deserialize(Ending, RunJson.Default.RunEnding),
             HistoryCount = HistoryCount,
+            Locks = Locks is null ? null : JsonSerializer.Deserialize(Locks, RunJson.Default.RunLocks),
         };
     }
 
@@ -123,20 +140,23 @@ public sealed class RunSaga : SagaStateMachineInstance
         FailedStep = state.FailedStep;
         Ending = state.Ending is null ? null : JsonSerializer.Serialize(state.Ending, RunJson.Default.RunEnding);
         HistoryCount = state.HistoryCount;
+        Locks = state.Locks is null ? null : JsonSerializer.Serialize(state.Locks, RunJson.Default.RunLocks);
         Compensated = JsonSerializer.Serialize(undone.Steps, RunJson.Default.IReadOnlyListString);
         NotCompensated =
             state.IsTerminal && undone.Left.Count > 0 ? JsonSerializer.Serialize(undone.Left, RunJson.Default.IReadOnlyListString) : null;
     }
 }
 
-/// <summary>A step's output, answers and open question.</summary>
+/// <summary>A step's output, answers, open question and shared records.</summary>
 internal sealed record StepContent
 {
     public JsonElement? Output { get; init; }
     public ImmutableSortedDictionary<string, JsonElement>? Answers { get; init; }
     public InputRequired? Question { get; init; }
+    public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
 
-    public static bool Has(StepState step) => step.Output is not null || step.Answers is not null || step.Question is not null;
+    public static bool Has(StepState step) =>
+        step.Output is not null || step.Answers is not null || step.Question is not null || step.Records is not null;
 
     public static StepContent Of(StepState step) =>
         new()
@@ -144,10 +164,18 @@ internal sealed record StepContent
             Output = step.Output,
             Answers = step.Answers,
             Question = step.Question,
+            Records = step.Records,
         };
 
     // An output of null is stored as JSON null, which reads back like a missing member.
     private JsonElement? OutputOf(StepState step) => Output ?? (step.CompletedAs is null ? null : JsonElement.Parse("null"));
 
-    public StepState Into(StepState step) => step with { Output = OutputOf(step), Answers = Answers, Question = Question };
+    public StepState Into(StepState step) =>
+        step with
+        {
+            Output = OutputOf(step),
+            Answers = Answers,
+            Question = Question,
+            Records = Records,
+        };
 }

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -38,7 +39,7 @@ public enum RunStatus
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepStatus
 {
-    /// <summary>Waits for its dependencies.</summary>
+    /// <summary>Waits for its dependencies or its locks.</summary>
     Pending,
 
     /// <summary>Waits for a worker's result.</summary>
@@ -64,7 +65,7 @@ public enum StepStatus
     /// <summary>Completed, and waits for a worker to compensate it.</summary>
     Compensating,
 
-    /// <summary>Its compensation failed and waits for the next attempt.</summary>
+    /// <summary>Its compensation waits for the next attempt or for its locks.</summary>
     CompensationWait,
     Compensated,
     CompensationFailed,
@@ -99,6 +100,25 @@ public sealed record RunState
 
     /// <summary>The time up to which pauses are accounted for; null if the run was never paused.</summary>
     internal DateTimeOffset? StoodUntil { get; init; }
+
+    /// <summary>Null unless the plan has locks or the run is below a holder.</summary>
+    [JsonInclude]
+    internal RunLocks? Locks { get; init; }
+
+    /// <summary>Returns the run's requests for locks, waiting or granted.</summary>
+    internal Dictionary<LockKey, LockHold> LockRequests()
+    {
+        var requests = Steps.Where(s => s.Locks is not null).ToDictionary(s => new LockKey(s.Id, s.Locks!.Undo), s => s.Locks!);
+        if (Locks?.Hold is { } own)
+            requests[LockKey.Run] = own;
+        return requests;
+    }
+
+    /// <summary>Whether calls of a former holder may still be on their way.</summary>
+    internal bool HasEndedInDoubt(LockKey holder) => holder == LockKey.Run ? Steps.Any(s => s.InDoubt) : this[holder.StepId].InDoubt;
+
+    /// <summary>Whether a lock of the step, of the run or of a caller covers the step, so that its commands carry a fencing token.</summary>
+    internal bool IsLocked(string stepId) => Locks is not null && (Locks.Hold ?? this[stepId].Locks) is not null;
 
     /// <summary>Number of history entries so far.</summary>
     public int HistoryCount { get; init; }
@@ -292,6 +312,27 @@ public sealed record StepState
     /// <summary>The sequence number of the newest progress report of this attempt.</summary>
     [JsonInclude]
     internal long? ProgressSequence { get; init; }
+
+    /// <summary>The locks that the step or its compensation holds or waits for.</summary>
+    [JsonInclude]
+    internal LockHold? Locks { get; init; }
+
+    /// <summary>Its shared records as they were at the grant. They are stored apart from the step's state, like its output.</summary>
+    [JsonIgnore]
+    internal IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
+
+    /// <summary>How often it has released its locks because no worker started it.</summary>
+    [JsonInclude]
+    internal int? LockMisses { get; init; }
+
+    /// <summary>Whether it waits for its own locks or those of its run.</summary>
+    internal bool IsWaitingForLocks => Wait is not null && Status is StepStatus.Pending or StepStatus.CompensationWait;
+
+    internal bool IsOnFirstLockedAttempt => Locks is { GrantedAt: not null } hold && hold.FirstAttempt == Attempt;
+
+    /// <summary>Returns the time from which the current attempt is withdrawn if no worker has started it; null if it never is.</summary>
+    internal DateTimeOffset? StartLimit(RunLimits limits) =>
+        IsOnFirstLockedAttempt ? SentAt + Backoff.After(LockMisses ?? 0, limits.LockStartLimit, TimeSpan.FromDays(1)) : null;
 
     /// <summary>Last reported progress, 0 to 100.</summary>
     public int? Percent { get; init; }

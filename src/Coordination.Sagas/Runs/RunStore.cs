@@ -2,6 +2,7 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -9,6 +10,7 @@ namespace Coordination.Sagas.Runs;
 internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumerable<string>> localAgentTypes)
 {
     public RunChains Chains { get; } = new(sql, options.Loops);
+    public LockStore Locks { get; } = new(sql);
 
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""
@@ -119,7 +121,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                 SELECT r.status, r.deadline_at, COALESCE((SELECT c.root_run_id FROM {child} c WHERE c.run_id = r.run_id), r.run_id),
                   COALESCE((SELECT c.depth FROM {child} c WHERE c.run_id = r.run_id), 0), r.steps, r.content, r.watched_by,
                   (SELECT count(*) FROM (SELECT 1 AS one FROM {child} d
-                    WHERE d.root_run_id = COALESCE((SELECT c.root_run_id FROM {child} c WHERE c.run_id = r.run_id), r.run_id) LIMIT @most) AS d)
+                    WHERE d.root_run_id = COALESCE((SELECT c.root_run_id FROM {child} c WHERE c.run_id = r.run_id), r.run_id) LIMIT @most) AS d),
+                  r.priority, r.fairness_key, r.locks
                 FROM {run} r WHERE r.run_id = @run AND r.tenant = @tenant {sql.ForShare}
                 """,
                 ("run", asked.RunId, ColumnKind.Uuid),
@@ -144,6 +147,13 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                     Descendants = (int)row.GetInt64(7),
                     AgentType = agentType,
                     WatchedBy = row.IsDBNull(6) ? null : row.GetString(6),
+                    Priority = row.IsDBNull(8) ? null : row.GetString(8),
+                    FairnessKey = row.IsDBNull(9) ? null : row.GetString(9),
+                    // A run that no step awaits is no part of the holder's work.
+                    Holder =
+                        row.IsDBNull(10) || asked.Call is null
+                            ? null
+                            : ParentRun.HolderOf(asked.StepId, row.GetString(4), row.GetString(10)),
                     IsAtWork = isAtWork,
                     MayCallMore = mayCallMore,
                 };

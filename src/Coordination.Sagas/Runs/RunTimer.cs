@@ -31,6 +31,12 @@ public enum RunTimerKind
 
     /// <summary>The next poll of compensating child runs. Each child fires it early when it finishes.</summary>
     Called,
+
+    /// <summary>The hold limit of a step's or the run's locks.</summary>
+    Hold,
+
+    /// <summary>Never stored: a release, an operator or the sweep fires it to make the run check its locks.</summary>
+    Lock,
 }
 
 /// <summary>Names one timer of one run.</summary>
@@ -81,9 +87,14 @@ public static class RunTimers
         // An ended step keeps its poll time, so a fast run stores this timer once instead of once per step.
         if (state.Steps.Min(step => step.LookBy) is { } poll)
             timers[new(RunTimerKind.Look)] = poll;
+        if (state.Locks?.Hold?.EndsAt is { } runLimit)
+            timers[new(RunTimerKind.Hold)] = runLimit;
         foreach (var step in state.Steps)
         {
-            if (KindOf(step.Status) is { } kind && !(kind == RunTimerKind.Timeout && step.LookBy is not null))
+            if (step.Locks?.EndsAt is { } limit)
+                timers[new(RunTimerKind.Hold, step.Id)] = limit;
+            // A wait for locks ends with the run's deadline or its window.
+            if (!step.IsWaitingForLocks && KindOf(step.Status) is { } kind && !(kind == RunTimerKind.Timeout && step.LookBy is not null))
                 timers[new(kind, step.Id, step.Attempt)] = (IsSent(step) ? step.LookAt : null) ?? step.WaitEndsAt ?? state.DeadlineAt;
         }
         return timers;

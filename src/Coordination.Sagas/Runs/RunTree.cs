@@ -92,6 +92,20 @@ internal sealed record ParentRun
     /// <summary>The teams that may see the run and therefore its descendants.</summary>
     public string? WatchedBy { get; init; }
 
+    public string? Priority { get; init; }
+    public string? FairnessKey { get; init; }
+
+    /// <summary>The nearest holder of locks at or above the calling step; null if there is none.</summary>
+    public LockScope? Holder { get; init; }
+
+    /// <summary>Reads <see cref="Holder"/> from the parent's row.</summary>
+    public static LockScope? HolderOf(string stepId, string steps, string locks)
+    {
+        var run = JsonSerializer.Deserialize(locks, RunJson.Default.RunLocks)!;
+        var step = JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState).FirstOrDefault(one => one.Id == stepId);
+        return new[] { step?.Locks, run.Hold }.FirstOrDefault(hold => hold?.GrantedAt is not null) is { } holder ? run.Below(holder) : null;
+    }
+
     /// <summary>Reads the calling step's state from the parent's row.</summary>
     public static (bool IsAtWork, bool MayCallMore, string? AgentType) Of(string stepId, RunStatus status, string steps, string? content)
     {

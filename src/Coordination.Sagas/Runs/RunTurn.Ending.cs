@@ -8,8 +8,20 @@ internal sealed partial class RunTurn
 {
     public void StepCompensated(StepCompensated message)
     {
+        var step = At(message.StepId);
+        if (IgnoresRecords(step, message.Records))
+        {
+            CompensationFailed(step.Id, FailureClass.Transient, ReasonCode.VersionSkew, RecordsIgnored, incidentId: null);
+            return;
+        }
+        if (RecordsFault(step, message.Records) is { } fault)
+        {
+            CompensationFailed(step.Id, FailureClass.Permanent, ReasonCode.ContractInvalid, fault, incidentId: null);
+            return;
+        }
         Update(message.StepId, s => s with { Status = StepStatus.Compensated, InDoubt = false, WaitEndsAt = null, EndedAt = context.Now });
         Record(HistoryEvents.StepCompensated, message.StepId, message.Attempt);
+        WriteRecords(step, message.Records);
         ContinueEnding();
     }
 
@@ -43,6 +55,8 @@ internal sealed partial class RunTurn
             // Retry in the background: neither the other compensations nor the run's end wait for this one.
             var pause = Milliseconds(retryAfterMs ?? 0) + CompensationBackoff(failures - policy.MaxAttempts);
             Wait(id, StepStatus.CompensationWait, pause, failures, reason, detail, incidentId);
+            // Nor do the waiters for its locks.
+            Release(id);
         }
         else
         {
@@ -61,7 +75,7 @@ internal sealed partial class RunTurn
 
     /// <summary>Whether the step's compensation has exhausted its retry policy and is being retried in the background.</summary>
     private bool IsDeferred(StepState step) =>
-        step.Status == StepStatus.CompensationWait && step.Failures >= CompensationPolicyOf(step.Id).MaxAttempts;
+        step is { Status: StepStatus.CompensationWait, Locks: null } && step.Failures >= CompensationPolicyOf(step.Id).MaxAttempts;
 
     /// <summary>Whether the step's compensation blocks the next one. Compensations run one at a time.</summary>
     private bool IsBeingCompensated(StepState step) =>
@@ -174,9 +188,10 @@ internal sealed partial class RunTurn
 
     private void GiveUpCompensation()
     {
-        // A compensation attempt in flight is not cancelled, because late compensation is better than none. Its result is recorded as stale.
+        // A compensation attempt in flight is cancelled only if it has locks, because late compensation is better than none. Its result is recorded as stale.
         foreach (var step in run.Steps.Where(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait))
         {
+            StopHolder(step);
             Update(
                 step.Id,
                 s =>
@@ -257,6 +272,7 @@ internal sealed partial class RunTurn
     /// <summary>Continues an early end: waits for running steps, or else compensates the latest work, or else finishes.</summary>
     private void ContinueEnding()
     {
+        ReleaseUnneeded();
         if (run.Steps.Any(s => s.Status == StepStatus.Dispatched || IsBeingCompensated(s)))
             return;
         var wasInDoubt = run.IsPivotInDoubt;
@@ -295,6 +311,8 @@ internal sealed partial class RunTurn
 
     private void Compensate(string id)
     {
+        if (!HoldsLocks(id, undo: true))
+            return;
         var undo = plan[id].Compensation!;
         // An oversized command would roll back this decision and every later one, so the run would never end.
         if (UndoBytes(id, undo) is var bytes && bytes > context.Limits.MaxCompensationBytes)
@@ -308,23 +326,7 @@ internal sealed partial class RunTurn
             );
             return;
         }
-        var timeout = TimeoutOf(undo.TimeoutMs);
-        var sent = Update(
-            id,
-            s =>
-                s with
-                {
-                    Status = StepStatus.Compensating,
-                    Attempt = s.Attempt + 1,
-                    Percent = null,
-                    ProgressSequence = null,
-                    Note = null,
-                    SentAt = context.Now,
-                    WaitEndsAt = run.LatestUndo(context.Limits),
-                    LookAt = null,
-                    LookBy = FirstPoll(timeout),
-                }
-        );
+        var sent = NextAttempt(id, StepStatus.Compensating, TimeoutOf(undo.TimeoutMs), run.LatestUndo(context.Limits));
         actions.Add(CompensateCommand(sent));
         Record(HistoryEvents.StepCompensating, id, sent.Attempt);
     }
@@ -337,7 +339,9 @@ internal sealed partial class RunTurn
     private bool IsWithdrawn(StepState step) => context.Withdrawn.Contains((step.Id, step.Attempt));
 
     private int UndoBytes(string id, CompensationPlan undo) =>
-        JsonSize.AsSent(undo.Input ?? StepInput.Resolve(plan[id], Outputs()).Input) + JsonSize.AsSent(At(id).Output);
+        JsonSize.AsSent(undo.Input ?? StepInput.Resolve(plan[id], Outputs()).Input)
+        + JsonSize.AsSent(At(id).Output)
+        + (At(id).Records?.Sum(record => JsonSize.AsSent(record.Value.Value) + (4 * record.Key.Length)) ?? 0);
 
     private bool NeedsCompensation(StepState step) => step.Status == StepStatus.Done && plan[step.Id].Compensation is not null;
 

@@ -10,6 +10,7 @@ internal sealed partial class RunTurn
     private void Finish(RunStatus outcome)
     {
         run = run with { Status = outcome, EndedAt = context.Now };
+        ReleaseUnneeded();
         var done = Ids(s => s.CompletedAs is not null && s.Status != StepStatus.Compensated);
         var missing = Ids(s => s.CompletedAs is null && !IsOneOfSeveral(s));
         var undone = CompensatedWork.Of(run);

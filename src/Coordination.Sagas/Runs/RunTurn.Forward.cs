@@ -11,13 +11,14 @@ internal sealed partial class RunTurn
     /// <summary>Dispatches ready steps, skips those that can no longer run, and ends the run when nothing is left to wait for.</summary>
     public void Advance()
     {
+        ReleaseUnneeded();
         if (run.Ending is not null)
         {
             ContinueEnding();
             return;
         }
         // A step that fails while its input is built may make further steps unreachable or end the run: look again until nothing changes.
-        // Every round but the last takes at least one step out of Pending, so the plan's size bounds it.
+        // Every round but the last takes at least one step out of Pending or makes it wait for locks, so the plan's size bounds it.
         while (run.Ending is null && run.Steps.FirstOrDefault(IsMovable) is { } step)
         {
             if (BlockedBy(step) is { } cause)
@@ -33,7 +34,10 @@ internal sealed partial class RunTurn
         if (run.Ending is not null)
             ContinueEnding();
         else if (
-            !run.Steps.Any(s => s.Status is StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait or StepStatus.BallotWait)
+            !run.Steps.Any(s =>
+                s.IsWaitingForLocks
+                || s.Status is StepStatus.Dispatched or StepStatus.RetryWait or StepStatus.InputWait or StepStatus.BallotWait
+            )
         )
             Finish(run.Steps.All(s => s.Status == StepStatus.Done || IsOneOfSeveral(s)) ? RunStatus.Completed : RunStatus.Partial);
     }
@@ -41,6 +45,13 @@ internal sealed partial class RunTurn
     public void StepCompleted(StepCompleted message)
     {
         var step = At(message.StepId);
+        if (IgnoresRecords(step, message.Records))
+        {
+            // The agent has done its work, so unlike other version skew this uses up an attempt.
+            Update(step.Id, s => s with { InDoubt = true });
+            RetryOrFail(step.Id, FailureClass.Transient, ReasonCode.VersionSkew, RecordsIgnored, incidentId: null, retryAfterMs: null);
+            return;
+        }
         var bytes = JsonSize.Of(message.Output);
         var kept = StoredBytes + bytes;
         var detail =
@@ -48,7 +59,7 @@ internal sealed partial class RunTurn
                 ? $"the output has {bytes} bytes, at most {context.Limits.MaxOutputBytes} are allowed: return a reference instead"
             : kept > context.Limits.MaxStoredBytes
                 ? $"the output has {bytes} bytes; with it the run would store {kept} of at most {context.Limits.MaxStoredBytes}: return a reference instead"
-            : null;
+            : RecordsFault(step, message.Records);
         if (detail is not null)
         {
             // The agent did its work and the run cannot use it.
@@ -81,6 +92,7 @@ internal sealed partial class RunTurn
                     }
             );
             Record(HistoryEvents.StepCompleted, step.Id, message.Attempt, [("missing", missing), ("forgotten", forgotten)]);
+            WriteRecords(step, message.Records);
         }
         Advance();
     }
@@ -89,10 +101,16 @@ internal sealed partial class RunTurn
     {
         // A worker reports an effect in doubt from the step's journal. The next worker reads the same journal, so its report replaces the earlier one.
         Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || (s.InDoubt && s.Reason != ReasonCode.InDoubt) });
+        if (run.Ending is null && reason is ReasonCode.UnsupportedVersion or ReasonCode.VersionSkew)
+            WaitForAnother(id, StepStatus.RetryWait, reason, detail, incidentId);
+        else
+            RetryOrFail(id, failureClass, reason, detail, incidentId, retryAfterMs);
+    }
+
+    private void RetryOrFail(string id, string failureClass, string reason, string? detail, string? incidentId, long? retryAfterMs)
+    {
         if (run.Ending is not null)
             Stopped(id, reason, detail, incidentId);
-        else if (reason is ReasonCode.UnsupportedVersion or ReasonCode.VersionSkew)
-            WaitForAnother(id, StepStatus.RetryWait, reason, detail, incidentId);
         else if (MayRetry(At(id), failureClass))
             RetryLater(id, StepStatus.RetryWait, PolicyOf(id), reason, detail, incidentId, retryAfterMs ?? BeforeLast(id));
         else
@@ -198,6 +216,9 @@ internal sealed partial class RunTurn
             case AttemptState.Over:
                 AnswerLost(step, compensating);
                 break;
+            case AttemptState.Withdrawn:
+                AskAgain(step);
+                break;
             case AttemptState.Held:
                 LookAgain(step, context.Now + context.Limits.LookAgain);
                 break;
@@ -235,7 +256,7 @@ internal sealed partial class RunTurn
         TimeoutOf(step.Status == StepStatus.Compensating ? plan[step.Id].Compensation!.TimeoutMs : plan[step.Id].TimeoutMs);
 
     private void LookAgain(StepState step, DateTimeOffset at) =>
-        Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = at });
+        Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = WithinStartLimit(s, at) });
 
     /// <summary>Handles a lost result. The step did not fail, so it resumes from its journal regardless of the retry policy, a limited number of times.</summary>
     private void AnswerLost(StepState step, bool compensating)
@@ -274,9 +295,11 @@ internal sealed partial class RunTurn
             DeadlinePassed();
             return;
         }
+        if (!HoldsRunLocks(id))
+            return;
         var step = plan[id];
         var resolved = Input(id);
-        if ((resolved.Fault ?? TooLarge(resolved.Input!.Value)) is { } fault)
+        if ((resolved.Fault ?? TooLarge(id, resolved.Input!.Value)) is { } fault)
         {
             Fail(id, ReasonCode.ContractInvalid, fault, incidentId: null);
             return;
@@ -286,51 +309,55 @@ internal sealed partial class RunTurn
             AskForDecision(id, decision, resolved.Input!.Value);
             return;
         }
-        var timeout = TimeLeft(id);
-        var sent = Update(
-            id,
-            s =>
-                s with
-                {
-                    Status = StepStatus.Dispatched,
-                    Attempt = s.Attempt + 1,
-                    Percent = null,
-                    ProgressSequence = null,
-                    Note = null,
-                    StartedAt = s.StartedAt ?? context.Now,
-                    SentAt = context.Now,
-                    WaitEndsAt = run.DeadlineAt,
-                    LookAt = null,
-                    LookBy = FirstPoll(timeout),
-                }
-        );
+        if (!HoldsLocks(id, undo: false))
+            return;
+        Update(id, s => s with { StartedAt = s.StartedAt ?? context.Now });
+        var sent = NextAttempt(id, StepStatus.Dispatched, TimeLeft(id), run.DeadlineAt);
         actions.Add(Command(sent, resolved.Input!.Value));
         Record(HistoryEvents.StepDispatched, id, sent.Attempt);
+    }
+
+    /// <summary>Begins the next attempt of a step or of its compensation.</summary>
+    private StepState NextAttempt(string id, StepStatus status, TimeSpan timeout, DateTimeOffset waitEndsAt)
+    {
+        var sent = At(id) with
+        {
+            Status = status,
+            Attempt = At(id).Attempt + 1,
+            Percent = null,
+            ProgressSequence = null,
+            Note = null,
+            SentAt = context.Now,
+            WaitEndsAt = waitEndsAt,
+            LookAt = null,
+        };
+        return Update(id, _ => sent with { LookBy = WithinStartLimit(sent, FirstPoll(timeout)) });
     }
 
     private StepInputResult Input(string id) => StepInput.Resolve(plan[id], Outputs());
 
     private RunAction.Dispatch Command(StepState step, JsonElement input)
     {
-        var (light, bodies) = Light(input);
+        var (light, bodies) = Light(input, InputLimit(step.Id));
         return new RunAction.Dispatch(step.Id, step.Attempt, light, TimeLeft(step.Id), step.Answers, step.Decision) { Bodies = bodies };
     }
 
     /// <summary>Extracts the largest members of an input that is too large for a message, as several small outputs can be together.</summary>
-    private (JsonElement Input, IReadOnlyDictionary<string, byte[]> Bodies) Light(JsonElement input)
+    private static (JsonElement Input, IReadOnlyDictionary<string, byte[]> Bodies) Light(JsonElement input, int limit)
     {
-        if (JsonSize.Of(input) <= context.Limits.MaxInputBytes)
+        if (JsonSize.Of(input) <= limit)
             return (input, ImmutableDictionary<string, byte[]>.Empty);
         var parts = new LargeParts();
-        return (parts.TakeMembersFrom(input, context.Limits.MaxInputBytes), parts.Bodies);
+        return (parts.TakeMembersFrom(input, limit), parts.Bodies);
     }
 
-    private string? TooLarge(JsonElement input)
+    // A step's records travel in the same message.
+    private int InputLimit(string id) => context.Limits.MaxInputBytes - (plan[id].Records is { Count: > 0 } ? LockNames.MaxRecordBytes : 0);
+
+    private string? TooLarge(string id, JsonElement input)
     {
-        var bytes = JsonSize.Of(input);
-        return
-            bytes <= context.Limits.MaxInputBytes
-            || (bytes <= BodyLimits.Most && JsonSize.Of(Light(input).Input) <= context.Limits.MaxInputBytes)
+        var (bytes, limit) = (JsonSize.Of(input), InputLimit(id));
+        return bytes <= limit || (bytes <= BodyLimits.Most && JsonSize.Of(Light(input, limit).Input) <= limit)
             ? null
             : $"the input has {bytes} bytes including the outputs of earlier steps; at most {BodyLimits.Most} are allowed";
     }
@@ -342,7 +369,7 @@ internal sealed partial class RunTurn
         Earlier(context.Now + timeout + context.Limits.QueueAllowance, context.Now + context.Limits.LookAgain);
 
     private bool IsMovable(StepState step) =>
-        step.Status == StepStatus.Pending
+        step is { Status: StepStatus.Pending, IsWaitingForLocks: false }
         && (
             BlockedBy(step) is not null
             || DependenciesOf(step).All(d => d.Status == StepStatus.Done || (IsAskedOfSeveral(step.Id) && d.EndedAt is not null))

@@ -59,18 +59,25 @@ internal sealed partial class RunTurn
         Worked(stepId, wait.WorkedMs);
         // The reason becomes a metric label and a search term, so a worker cannot make up its own.
         var reason = WaitReason.All.Contains(wait.Reason, StringComparer.Ordinal) ? wait.Reason : WaitReason.Other;
-        var until = wait.RemainingMs is { } remaining ? context.Now.AddMilliseconds(remaining) : (DateTimeOffset?)null;
+        BeginSuspension(stepId, reason, wait.For, wait.RemainingMs, status: null);
+    }
+
+    /// <summary>Records a suspension, and the step's status if the suspension has changed it.</summary>
+    private void BeginSuspension(string stepId, string reason, string waitsFor, long? remainingMs, StepStatus? status)
+    {
+        var until = remainingMs is { } remaining ? context.Now.AddMilliseconds(remaining) : (DateTimeOffset?)null;
         var step = Update(
             stepId,
-            s => s with { Wait = new Suspended(reason, wait.For, context.Now, until), Suspensions = (s.Suspensions ?? 0) + 1 }
+            s => s with { Wait = new Suspended(reason, waitsFor, context.Now, until), Suspensions = (s.Suspensions ?? 0) + 1 }
         );
         if (step.Suspensions <= MaxRecordedSuspensions)
         {
             (string, string?)[] data =
             [
                 ("reason", reason),
-                ("for", wait.For),
-                ("remainingMs", until is null ? null : $"{wait.RemainingMs}"),
+                ("for", waitsFor),
+                ("remainingMs", until is null ? null : $"{remainingMs}"),
+                ("status", status is { } changed ? RunJson.NameOf(changed) : null),
             ];
             Record(HistoryEvents.StepSuspended, stepId, step.Attempt, data);
         }

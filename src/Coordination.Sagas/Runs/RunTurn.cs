@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -20,6 +21,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
 
     public Decision Decide(RunState? before)
     {
+        ReleaseUnneeded();
+        ReleaseIfInactive();
         if (refusal is null)
             NotifyParent();
         actions.AddRange(RunTimers.Changes(before, run, fired, context.Now, context.Pause?.MinDelay ?? TimeSpan.Zero));
@@ -106,6 +109,11 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 ContinueEnding();
             return;
         }
+        if (kind == RunTimerKind.Lock)
+        {
+            LocksChanged();
+            return;
+        }
         // The timer became obsolete in transit: the event it waited for has happened.
         if (!RunTimers.Of(run).TryGetValue(timer, out var at))
             return;
@@ -135,6 +143,9 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 break;
             case RunTimerKind.Timeout:
                 TimedOut(At(due.StepId!));
+                break;
+            case RunTimerKind.Hold:
+                Revoke(due.StepId is { } holder ? new LockKey(holder, At(holder).Locks!.Undo) : LockKey.Run, by: null);
                 break;
             case RunTimerKind.Look:
                 PollFirst();

@@ -43,8 +43,18 @@ internal sealed class RunWriter(
         saga.Store(next);
         foreach (var open in decision.Actions.OfType<RunAction.OpenBallot>())
             store.Chains.Opened(work, open.Ballot.BallotId, saga);
-        store.Append(work, saga.CorrelationId, cause, [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)]);
-        await mail.PostAsync(work, saga, next, decision.Actions, cause, external, token);
+        List<HistoryEntry> entries = [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)];
+        store.Append(work, saga.CorrelationId, cause, entries);
+        long? fencingToken = null;
+        if (next.Locks is not null)
+        {
+            foreach (var write in decision.Actions.OfType<RunAction.WriteRecord>())
+                RecordTable.Write(work, saga.Tenant, write.Version);
+            if (decision.Actions.Any(action => action is RunAction.Dispatch or RunAction.Compensate or RunAction.Leave))
+                fencingToken = await store.Locks.NextAsync(work, token);
+            work.OnCommitted(() => metrics.Locks(entries));
+        }
+        await mail.PostAsync(work, saga, next, decision.Actions, cause, external, fencingToken, token);
         work.OnCommitted(() => metrics.Moved(before, next));
         if (next.IsTerminal && before is not { IsTerminal: true })
         {

@@ -30,6 +30,8 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         nameof(RunSaga.ParentCall),
         nameof(RunSaga.WatchedBy),
         nameof(RunSaga.Budgets),
+        nameof(RunSaga.Priority),
+        nameof(RunSaga.FairnessKey),
     ];
 
     /// <summary>Describes the saga's table as the model defines it.</summary>

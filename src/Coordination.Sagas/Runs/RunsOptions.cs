@@ -49,6 +49,12 @@ public sealed class RunsOptions
     /// <summary>How long running steps may take to stop before they are given up. 0 to 1 h.</summary>
     public TimeSpan StopGrace { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a step may hold locks that other work waits for, before a worker has started it. It doubles with each withdrawal. 100 ms to 1 h.</summary>
+    public TimeSpan LockStartLimit { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a lock stays closed after its holder has ended in doubt, because the holder's calls may still be on their way. 0 to 1 h.</summary>
+    public TimeSpan LockDelay { get; set; } = TimeSpan.FromSeconds(30);
+
     /// <summary>The depth below the root run to which steps may start child runs. A deeper run waits for a person's approval. 1 to 15.</summary>
     public int MaxDepth { get; set; } = 3;
 
@@ -68,7 +74,7 @@ public sealed class RunsOptions
     public int Concurrency { get; set; } = 64;
 
     /// <summary>
-    /// The retention period of an ended run, with its history and the submissions that joined it, and of rejections. After this period, the same run id would start a new
+    /// The retention period of an ended run, with its history and the submissions that joined it, of rejections, and of replaced versions of shared records. After this period, the same run id would start a new
     /// run. 1 day to 10 years.
     /// </summary>
     public TimeSpan KeepEnded { get; set; } = TimeSpan.FromDays(90);
@@ -105,6 +111,8 @@ public sealed class RunsOptions
             QueueAllowance = QueueAllowance,
             LookAgain = LookAfter,
             StopGrace = StopGrace,
+            LockStartLimit = LockStartLimit,
+            LockDelay = LockDelay,
             MaxDepth = MaxDepth,
             MaxDescendants = MaxDescendants,
             DepthCeiling = DepthCeiling,
@@ -129,6 +137,8 @@ public sealed class RunsOptions
         Range(nameof(QueueAllowance), QueueAllowance, TimeSpan.Zero, TimeSpan.FromDays(1));
         Range(nameof(LookAfter), LookAfter, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
         Range(nameof(StopGrace), StopGrace, TimeSpan.Zero, TimeSpan.FromHours(1));
+        Range(nameof(LockStartLimit), LockStartLimit, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1));
+        Range(nameof(LockDelay), LockDelay, TimeSpan.Zero, TimeSpan.FromHours(1));
         Range(nameof(MaxDepth), MaxDepth, 1, RunLimits.MostDepth);
         Range(nameof(MaxDescendants), MaxDescendants, 1, RunLimits.MostDescendants);
         Range(nameof(DepthCeiling), DepthCeiling, MaxDepth, RunLimits.MostDepth);

@@ -1,5 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -66,6 +67,8 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<OpenDoor>());
         builder.Services.AddSingleton<SpendKeeper>();
         builder.Services.AddHostedService(services => services.GetRequiredService<SpendKeeper>());
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<LockSweep>(services, settings.KeepEnded));
+        builder.Services.AddHostedService(services => services.GetRequiredService<LockSweep>());
         builder.Services.AddSingleton<RunRetention>();
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 

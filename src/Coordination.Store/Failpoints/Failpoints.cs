@@ -66,6 +66,9 @@ public static class Failpoints
     /// <summary>A scheduled retry is committed.</summary>
     public const string RetryCommitted = "R2";
 
+    /// <summary>A decision has serialized its lock names and read their queues, and has not committed.</summary>
+    public const string LocksRead = "L1";
+
     /// <summary>A vote is taken, before the commit.</summary>
     public const string VoteTaken = "C1";
 
@@ -125,6 +128,7 @@ public static class Failpoints
         Accepted,
         RetryScheduled,
         RetryCommitted,
+        LocksRead,
         VoteTaken,
         TallyReached,
         DecisionCommitted,

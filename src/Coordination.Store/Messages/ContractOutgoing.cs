@@ -14,13 +14,13 @@ public static class ContractOutgoing
     /// <exception cref="ArgumentException">The message is no contract or is larger than 256 KB.</exception>
     public static OutgoingMessage Publish(object message, Envelope envelope)
     {
-        var contract = ContractCatalog.For(message.GetType());
+        var contract = ContractCatalog.Of(message);
         return Make(Wire.Address(Wire.EventExchange(contract.Name, contract.Major)), message, envelope, mandatory: false);
     }
 
     private static OutgoingMessage Make(string address, object message, Envelope envelope, bool mandatory)
     {
-        var contract = ContractCatalog.For(message.GetType());
+        var contract = ContractCatalog.Of(message);
         var body = ContractJson.Serialize(message, contract.Type);
         var limit = ContractLimits.Default.MaxBodyBytes;
         if (body.Length > limit)

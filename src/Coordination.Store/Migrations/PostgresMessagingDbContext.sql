@@ -563,3 +563,9 @@ END $$;
 
 INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
 VALUES ('20261228000000_Backends', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+ALTER TABLE coordination.team ADD COLUMN locks text;
+
+INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
+VALUES ('20261228080000_TeamLocks', '10.0.15');

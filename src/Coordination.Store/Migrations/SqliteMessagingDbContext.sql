@@ -231,3 +231,8 @@ CREATE TABLE backend_state (
 
 INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
 VALUES ('20261228000000_Backends', '10.0.15');
+
+ALTER TABLE team ADD COLUMN locks TEXT;
+
+INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
+VALUES ('20261228080000_TeamLocks', '10.0.15');

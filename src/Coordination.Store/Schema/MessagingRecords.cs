@@ -62,6 +62,9 @@ internal sealed class TeamRecord
     /// <summary>The team's voter types, separated by commas.</summary>
     public required string Voters { get; set; }
     public bool ForPeople { get; set; }
+
+    /// <summary>The prefixes of the team's lock and record names, separated by commas.</summary>
+    public string? Locks { get; set; }
     public DateTimeOffset ChangedAt { get; set; }
 }
 

@@ -34,6 +34,11 @@ internal sealed record Team
     /// <summary>Whether the team's programs may act on behalf of people who have signed in to them.</summary>
     public bool ForPeople { get; init; }
 
+    /// <summary>The prefixes of the lock and record names that the team may use; <c>*</c> allows every name.</summary>
+    public IReadOnlyList<string> Locks { get; init; } = [];
+
+    public bool MayLock(string name) => Locks.Any(prefix => prefix == "*" || name.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>All agent types that the team owns, including voters.</summary>
     public IEnumerable<string> Types => Agents.Concat(Voters).Distinct(StringComparer.Ordinal);
 

@@ -19,7 +19,10 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
         try
         {
             return await units.QueryAsync(
-                new Statement($"SELECT name, tenant, agents, voters, for_people FROM {table} ORDER BY name"),
+                // The table of an older schema has no column for locks.
+                new Statement(
+                    $"SELECT name, tenant, agents, voters, for_people, COALESCE(to_jsonb(t) ->> 'locks', '') FROM {table} t ORDER BY name"
+                ),
                 row => new Team
                 {
                     Name = row.GetString(0),
@@ -27,6 +30,7 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
                     Agents = Names(row.GetString(2)),
                     Voters = Names(row.GetString(3)),
                     ForPeople = row.GetBoolean(4),
+                    Locks = Names(row.GetString(5)),
                 },
                 cancellationToken
             );

@@ -17,6 +17,7 @@ internal sealed class StepIntake(
     Answers answers,
     BodyStore bodies,
     RunningAttempts running,
+    EndsHere ends,
     WorkerMetrics metrics,
     TimeProvider time,
     ILogger<StepIntake> logger
@@ -60,7 +61,7 @@ internal sealed class StepIntake(
         {
             if (row.At is not { } claimedAt)
             {
-                logger.AlreadyClaimed(agent.Type, step.StepId, step.RunId, step.Attempt);
+                AlreadyClaimed(agent, step);
             }
             else if (needs is not null)
             {
@@ -89,7 +90,7 @@ internal sealed class StepIntake(
         var (now, known) = await claims.FindAsync(work, step.RunId, step.StepId, step.Attempt, step.Compensating, cancellationToken);
         if (known is not null)
         {
-            logger.AlreadyClaimed(agent.Type, step.StepId, step.RunId, step.Attempt);
+            AlreadyClaimed(agent, step);
             return;
         }
 
@@ -100,6 +101,19 @@ internal sealed class StepIntake(
         }
 
         await ReplyInlineAsync(work, agent, step, envelope, now, cancellationToken);
+    }
+
+    /// <summary>The host stores the claim of a locked command itself, so the message only announces that there is one to take over.</summary>
+    private void AlreadyClaimed(AgentRegistration agent, StepCommand step)
+    {
+        if (step.FencingToken is null)
+        {
+            logger.AlreadyClaimed(agent.Type, step.StepId, step.RunId, step.Attempt);
+        }
+        else
+        {
+            ends.Wake();
+        }
     }
 
     /// <summary>Cancels an attempt in any state, and sends its reply if no worker is executing it.</summary>
@@ -184,6 +198,7 @@ internal sealed class StepIntake(
                     cancellationToken.IsCancellationRequested ? StopCause.Shutdown
                     : timeout.IsCancellationRequested ? StopCause.TimedOut
                     : StopCause.None,
+                drawToken: null,
                 either.Token
             );
             // An inline agent has no journal to resume from: only a shutdown ends it without a reply.

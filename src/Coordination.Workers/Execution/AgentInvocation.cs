@@ -40,7 +40,7 @@ internal static class AgentInvocation
         // A step that caught a failure and did not declare what its result lacks has not succeeded.
         if (effects?.Failures.Concealed is not { } failure)
         {
-            return reply;
+            return reply.With(context.SharedRecords.Changes);
         }
 
         effects.Fallbacks.Revoke(failure);

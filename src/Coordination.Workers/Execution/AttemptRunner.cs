@@ -146,6 +146,12 @@ internal sealed class AttemptRunner(
             return (Failed(AttemptFailures.Cancelled), Task.CompletedTask);
         }
 
+        var (command, withoutToken) = await FenceAsync(attempt);
+        if (withoutToken is not null)
+        {
+            return (withoutToken, Task.CompletedTask);
+        }
+
         if (claim is { DueAt: { } due, Command: not VoteCommand })
         {
             await progress.ResumedAsync(claim.ClaimedAt - due);
@@ -164,7 +170,7 @@ internal sealed class AttemptRunner(
         var execution = Task.Run(() =>
             executor.ExecuteAsync(
                 agent,
-                claim.Command,
+                command,
                 claim.Envelope,
                 claim.ClaimedAt,
                 (percent, note, token) =>
@@ -173,6 +179,7 @@ internal sealed class AttemptRunner(
                         : progress.ReportAsync(percent, note, token),
                 session,
                 () => attempt.Cause,
+                command.FencingToken is null ? null : token => claims.DrawTokenAsync(claim, token),
                 attempt.Stopped
             )
         );
@@ -197,6 +204,34 @@ internal sealed class AttemptRunner(
 
         AttemptOutcome Failed(Verdict verdict) =>
             new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, claim.Command, verdict, null));
+    }
+
+    /// <summary>Gives a locked command a new fencing token, so that this claim outranks every earlier one. Without a token it returns how the attempt ends.</summary>
+    private async Task<(StepCommand Command, AttemptOutcome? Ended)> FenceAsync(Attempt attempt)
+    {
+        var command = attempt.Claim.Command;
+        if (command.FencingToken is null)
+        {
+            return (command, null);
+        }
+
+        try
+        {
+            if (await claims.DrawTokenAsync(attempt.Claim, attempt.Stopped) is { } token)
+            {
+                return (command with { FencingToken = token }, null);
+            }
+        }
+        catch (Exception exception)
+        {
+            logger.TokenNotDrawn(exception, command.StepId, command.RunId);
+            // The delay keeps a lasting failure from becoming a busy loop of takeovers.
+            await Task.Delay(MaxPause, time, attempt.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return (command, new AttemptOutcome.Release());
+        }
+
+        var lost = new Verdict(FailureClass.Permanent, ReasonCode.LockTimeout, "The step no longer holds its locks.");
+        return (command, new AttemptOutcome.Reply(AttemptFailures.Fail(logger, attempt.Agent, command, lost, null)));
     }
 
     private static async Task StopIfSuspensionIsIgnoredAsync(Attempt attempt, EffectSession session)

@@ -1,8 +1,35 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Workers;
 
 /// <summary>The context of a real attempt.</summary>
 internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? progress) : AgentContext
 {
+    /// <summary>Draws a new fencing token; null if no lock covers the step.</summary>
+    public Func<CancellationToken, Task<long?>>? DrawToken { get; init; }
+
+    private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
+    {
+        var child = base.StartAsync(name, plan, cancellationToken);
+        return DrawToken is null ? child : OutrankAsync(child, DrawToken, cancellationToken);
+    }
+
+    /// <summary>Draws a new token after a child run. The child's steps had higher tokens, so a target would refuse this step otherwise.</summary>
+    private async Task<RunInfo> OutrankAsync(
+        Task<RunInfo> child,
+        Func<CancellationToken, Task<long?>> draw,
+        CancellationToken cancellationToken
+    )
+    {
+        await ((Task)child).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (child.IsCompletedSuccessfully || child.Exception?.InnerException is RunFailure)
+        {
+            RaiseToken(await draw(cancellationToken) ?? 0);
+        }
+
+        return await child;
+    }
+
     public override Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default)
     {
         if (percent is < 0 or > 100)

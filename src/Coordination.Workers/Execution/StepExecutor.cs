@@ -14,6 +14,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     /// <param name="progress">Sends progress reports; null drops them.</param>
     /// <param name="effects">Its effects; null for an inline agent, which has none.</param>
     /// <param name="cause">Why <paramref name="stop"/> fired.</param>
+    /// <param name="drawToken">Draws a new fencing token; null if the attempt has no claim or no lock.</param>
     /// <param name="stop">Asks the agent to stop.</param>
     public async Task<AttemptOutcome> ExecuteAsync(
         AgentRegistration agent,
@@ -23,6 +24,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         Func<int?, string?, CancellationToken, Task>? progress,
         EffectSession? effects,
         Func<StopCause> cause,
+        Func<CancellationToken, Task<long?>>? drawToken,
         CancellationToken stop
     )
     {
@@ -57,6 +59,9 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             Logger = logger,
             Effects = effects,
             Decision = step?.Decision,
+            FencingToken = command.FencingToken,
+            DrawToken = drawToken,
+            SharedRecords = new StepRecords(command.Records),
             ValidatesNestedInput = agent.Options.ValidateNestedInput,
             Answers = step?.Answers ?? ExecuteCommand.NoAnswers,
         };

@@ -38,6 +38,15 @@ internal sealed record StepReply(object Message, string Outcome)
         return this with { Message = done with { Output = output }, Bodies = parts.Bodies };
     }
 
+    /// <summary>Adds the changes to the step's shared records, if it has any records.</summary>
+    public StepReply With(IReadOnlyDictionary<string, JsonElement>? records) =>
+        (Message, records) switch
+        {
+            (StepCompleted done, not null) => this with { Message = done with { Records = records } },
+            (StepCompensated undone, not null) => this with { Message = undone with { Records = records } },
+            _ => this,
+        };
+
     /// <summary>Adds the time that the worker spent on the attempt. A vote reveals nothing about its voter, so it stays unchanged.</summary>
     public StepReply After(TimeSpan worked)
     {

@@ -79,6 +79,9 @@ internal static partial class WorkerLog
     )]
     public static partial void HandBackFailed(this ILogger logger, Exception exception, string stepId, Guid runId);
 
+    [LoggerMessage(3047, LogLevel.Warning, "Step {StepId} of run {RunId} could not draw a fencing token, so the worker releases its claim")]
+    public static partial void TokenNotDrawn(this ILogger logger, Exception exception, string stepId, Guid runId);
+
     [LoggerMessage(3009, LogLevel.Warning, "A progress report of step {StepId} of run {RunId} could not be stored")]
     public static partial void ProgressLost(this ILogger logger, Exception exception, string stepId, Guid runId);
 

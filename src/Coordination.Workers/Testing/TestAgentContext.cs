@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Workers;
 
 /// <summary>A context for tests of agents: no database, no broker. Collects progress and takes prepared answers.</summary>
-public sealed class TestAgentContext : AgentContext
+public sealed partial class TestAgentContext : AgentContext
 {
     /// <summary>Lets the agent start all its child runs, also on a busy machine, before one that has not ended suspends the attempt.</summary>
     private static readonly TimeSpan WaitInPlace = TimeSpan.FromMilliseconds(300);
@@ -74,6 +74,8 @@ public sealed class TestAgentContext : AgentContext
             Decision = Decision,
             MayCall = MayCall,
             BudgetLeft = BudgetLeft,
+            FencingToken = FencingToken + 1,
+            Records = Records,
         };
         await next.Session.ResumeAsync(CancellationToken.None);
         return next;

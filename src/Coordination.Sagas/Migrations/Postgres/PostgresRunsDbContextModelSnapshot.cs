@@ -312,6 +312,22 @@ namespace Coordination.Sagas.Migrations.Postgres
                         .HasColumnType("text")
                         .HasColumnName("budgets");
 
+                    b.Property<string>("FairnessKey")
+                        .HasColumnType("text")
+                        .HasColumnName("fairness_key");
+
+                    b.Property<int?>("LockVersion")
+                        .HasColumnType("integer")
+                        .HasColumnName("lock_version");
+
+                    b.Property<string>("Locks")
+                        .HasColumnType("text")
+                        .HasColumnName("locks");
+
+                    b.Property<string>("Priority")
+                        .HasColumnType("text")
+                        .HasColumnName("priority");
+
                     b.Property<string>("BusinessScope")
                         .HasColumnType("text")
                         .HasColumnName("business_scope");

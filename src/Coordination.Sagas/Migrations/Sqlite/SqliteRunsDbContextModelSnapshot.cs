@@ -306,6 +306,22 @@ namespace Coordination.Sagas.Migrations.Sqlite
                         .HasColumnType("TEXT")
                         .HasColumnName("budgets");
 
+                    b.Property<string>("FairnessKey")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("fairness_key");
+
+                    b.Property<int?>("LockVersion")
+                        .HasColumnType("INTEGER")
+                        .HasColumnName("lock_version");
+
+                    b.Property<string>("Locks")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("locks");
+
+                    b.Property<string>("Priority")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("priority");
+
                     b.Property<string>("BusinessScope")
                         .HasColumnType("TEXT")
                         .HasColumnName("business_scope");

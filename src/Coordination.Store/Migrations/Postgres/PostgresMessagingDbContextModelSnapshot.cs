@@ -412,6 +412,10 @@ namespace Coordination.Persistence.Migrations.Postgres
                         .HasColumnType("boolean")
                         .HasColumnName("for_people");
 
+                    b.Property<string>("Locks")
+                        .HasColumnType("text")
+                        .HasColumnName("locks");
+
                     b.Property<string>("Tenant")
                         .IsRequired()
                         .HasColumnType("text")

@@ -389,6 +389,10 @@ namespace Coordination.Persistence.Migrations.Sqlite
                         .HasColumnType("INTEGER")
                         .HasColumnName("for_people");
 
+                    b.Property<string>("Locks")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("locks");
+
                     b.Property<string>("Tenant")
                         .IsRequired()
                         .HasColumnType("TEXT")

@@ -1,0 +1,98 @@
+using System.Data.Common;
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>The rows of <c>shared_record</c>, one for each version. A writer must have serialized the name with the host's grants.</summary>
+internal static class RecordTable
+{
+    /// <summary>Reads a row of the view <c>coord_v1_records</c>, with all its columns.</summary>
+    public static RecordVersion Read(SqlDialect sql, DbDataReader row) =>
+        new()
+        {
+            Name = row.GetString(1),
+            Version = row.GetInt64(2),
+            Value = Parse(row.GetString(3)),
+            RunId = row.IsDBNull(4) ? null : sql.ReadGuid(row, 4),
+            StepId = row.IsDBNull(5) ? null : row.GetString(5),
+            WrittenBy = row.GetString(6),
+            WrittenAt = sql.ReadTime(row, 7),
+        };
+
+    public static string TextOf(JsonElement value) => JsonSerializer.Serialize(value, ContractJson.Options);
+
+    // A team can store any JSON text through the database function, however deep.
+    public static JsonElement Parse(string text) =>
+        JsonElement.Parse(text, new JsonDocumentOptions { MaxDepth = LockNames.MaxRecordBytes });
+
+    /// <summary>Returns why no message can carry the value, or null if one can.</summary>
+    public static string? Fault(string name, JsonElement value)
+    {
+        try
+        {
+            var text = JsonSerializer.SerializeToUtf8Bytes(value, ContractJson.Options);
+            using var _ = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false });
+            return text.Length <= LockNames.MaxRecordBytes
+                ? null
+                : $"the record {LockNames.Quoted(name)} has {text.Length} bytes; at most {LockNames.MaxRecordBytes} are allowed: store a reference instead";
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        {
+            return $"the record {LockNames.Quoted(name)} is nested deeper than {MaxDepth} levels, or has a member twice or an unpaired surrogate";
+        }
+    }
+
+    /// <summary>Returns why one step cannot have these records together, or null if it can.</summary>
+    public static string? Fault(IEnumerable<(string Name, JsonElement? Value)> records)
+    {
+        var bytes = 0;
+        foreach (var (name, value) in records)
+        {
+            if (value is { } set && Fault(name, set) is { } fault)
+            {
+                return fault;
+            }
+
+            bytes += JsonSize.AsSent(value);
+        }
+
+        return bytes <= LockNames.MaxRecordBytes
+            ? null
+            : $"the step's records have {bytes} bytes together; at most {LockNames.MaxRecordBytes} are allowed: name fewer records, or store references in them";
+    }
+
+    /// <summary>A command has its records three levels deep.</summary>
+    private const int MaxDepth = 24;
+
+    /// <summary>Adds a version to the unit of work.</summary>
+    public static void Write(IUnitOfWork work, string tenant, RecordVersion record)
+    {
+        var (sql, table) = (work.Dialect, work.Dialect.Table("shared_record"));
+        StatementParameter[] key =
+        [
+            ("tenant", tenant, ColumnKind.Text),
+            ("name", record.Name, ColumnKind.Text),
+            ("version", record.Version, ColumnKind.Int64),
+        ];
+        work.Execute(
+            new Statement(
+                $"UPDATE {table} SET replaced_at = {sql.Now} WHERE tenant = @tenant AND name = @name AND version = @version - 1",
+                key
+            )
+        );
+        work.Execute(
+            new Statement(
+                $"INSERT INTO {table} (tenant, name, version, value, run_id, step_id, written_by, written_at) VALUES (@tenant, @name, @version, @value, @run, @step, @by, {sql.Now})",
+                [
+                    .. key,
+                    ("value", TextOf(record.Value), ColumnKind.Text),
+                    ("run", record.RunId, ColumnKind.Uuid),
+                    ("step", record.StepId, ColumnKind.Text),
+                    ("by", record.WrittenBy, ColumnKind.Text),
+                ]
+            )
+        );
+    }
+}

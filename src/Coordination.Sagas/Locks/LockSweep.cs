@@ -1,0 +1,107 @@
+using System.Numerics;
+using Coordination.Persistence;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Sagas.Locks;
+
+/// <summary>
+/// Ends lock delays and repeats lost wake-ups, so that waiters need no timer. While there is nothing to do, a pass is one read and no commit. It also applies the
+/// retention period of replaced record versions. Any number of hosts can run it.
+/// </summary>
+internal sealed partial class LockSweep(
+    IUnitOfWorkFactory units,
+    EnvelopeFactory envelopes,
+    TimeSpan keepVersions,
+    TimeProvider time,
+    ILogger<LockSweep> logger
+) : DetachedService
+{
+    private const int Batch = 1_000;
+    private const int PassesPerRetention = 720;
+    private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
+
+    private readonly SqlDialect sql = units.Dialect;
+    private readonly LockStore store = new(units.Dialect);
+    private readonly string table = units.Dialect.Table("lock_request");
+
+    /// <summary>For each run that is due, the consecutive passes that have found it so.</summary>
+    private Dictionary<Guid, int> due = [];
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Every, time);
+        var hasFailed = false;
+        for (var pass = 1; await timer.WaitForNextTickAsync(stoppingToken); pass = pass % PassesPerRetention + 1)
+        {
+            try
+            {
+                await SweepAsync(stoppingToken);
+                if (pass == PassesPerRetention / 12)
+                    await DeleteOldVersionsAsync(stoppingToken);
+                hasFailed = false;
+            }
+            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
+            {
+                // Other services report an unavailable or unmigrated database.
+                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+                    LogFailed(error);
+                hasFailed = true;
+            }
+            catch (Exception)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Makes one pass.</summary>
+    public async Task SweepAsync(CancellationToken cancellationToken)
+    {
+        var rows = await units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT {LockStore.Columns}, tenant, COALESCE(closed_until <= {sql.Now}, FALSE) FROM {table} WHERE granted_at IS NOT NULL OR scope <> ''
+                UNION ALL
+                SELECT {LockStore.Columns}, tenant, FALSE FROM {table} WHERE granted_at IS NULL AND scope = ''
+                  AND (tenant, name, ticket) IN (SELECT tenant, name, min(ticket) FROM {table} WHERE granted_at IS NULL AND scope = '' GROUP BY tenant, name)
+                """
+            ),
+            row => (Row: store.Read(row), Tenant: row.GetString(11), HasExpired: row.GetBoolean(12)),
+            cancellationToken
+        );
+        var runs = rows.Where(one => !one.HasExpired)
+            .GroupBy(one => one.Tenant, one => one.Row, StringComparer.Ordinal)
+            .SelectMany(tenant =>
+                LockQueue
+                    .Grantable(tenant)
+                    .Union(tenant.Where(row => row is { ReleasedBy: not null, IsClosed: false }).Select(row => row.RunId))
+                    .Select(run => (Id: run, Tenant: tenant.Key))
+            )
+            .ToList();
+        due = runs.ToDictionary(run => run.Id, run => due.GetValueOrDefault(run.Id) + 1);
+        // The intervals double, so that wake-ups do not pile up in the outbox while the broker is unavailable.
+        var woken = runs.FindAll(run => BitOperations.IsPow2(due[run.Id]));
+        var hasExpired = rows.Any(one => one.HasExpired);
+        if (woken.Count == 0 && !hasExpired)
+            return;
+        await using var work = units.Create();
+        if (hasExpired)
+            work.Execute(new Statement($"DELETE FROM {table} WHERE granted_at IS NOT NULL AND closed_until <= (SELECT {sql.Now})"));
+        woken.ForEach(run => work.Send(LockWake.Of(envelopes, run.Id, run.Tenant)));
+        await work.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Deletes the versions of shared records that were replaced before the retention period. A current version is never deleted.</summary>
+    public async Task DeleteOldVersionsAsync(CancellationToken cancellationToken)
+    {
+        var delete = new Statement(
+            sql.DeleteSome(sql.Table("shared_record"), $"replaced_at < (SELECT {sql.NowPlus("@keep")})"),
+            ("keep", -(long)keepVersions.TotalMilliseconds, ColumnKind.Int64),
+            ("limit", Batch, ColumnKind.Int32)
+        );
+        while (await units.ExecuteAsync(delete, cancellationToken) == Batch) { }
+    }
+
+    [LoggerMessage(4130, LogLevel.Warning, "The locks could not be swept; the host tries again every 5 seconds")]
+    private partial void LogFailed(Exception error);
+}

@@ -1,0 +1,84 @@
+using Coordination.Contracts;
+using Coordination.Sagas.Locks;
+
+namespace Coordination.Sagas.Runs;
+
+// Taking locks from a holder: at the start limit, at the hold limit, or at an operator's request.
+internal sealed partial class RunTurn
+{
+    /// <param name="key">The holder.</param>
+    /// <param name="by">The operator; null if the hold limit has passed.</param>
+    private void Revoke(LockKey key, string? by)
+    {
+        var stepId = key == LockKey.Run ? null : key.StepId;
+        if ((stepId is null ? run.Locks?.Hold : run.Find(stepId)?.Locks) is not { GrantedAt: not null } hold || hold.Undo != key.Undo)
+            return;
+        var names = Text.Bounded(LockNames.Describe(hold.Names), 300);
+        var detail = by is null
+            ? $"the hold limit of {names} has passed: raise holdMs, or do less under the lock"
+            : $"{by} released {names}";
+        Record(HistoryEvents.LockRevoked, stepId, data: [("locks", Listed(hold)), ("by", by), ("detail", detail)]);
+        if (stepId is null)
+            RevokeFromRun();
+        else if (IsWithdrawn(At(stepId)) && At(stepId).IsOnFirstLockedAttempt)
+            AskAgain(At(stepId));
+        else
+            RevokeFromStep(At(stepId), detail);
+    }
+
+    private void RevokeFromRun()
+    {
+        if (run.Ending is null)
+            BeginEnding(RunStatus.Failed, ReasonCode.LockTimeout, requestedBy: null, context.Limits.StopGrace);
+        actions.Add(new RunAction.StopChildren(StepId: null, Called: true, Force: true));
+        ForceStop();
+        Release(stepId: null);
+        ContinueEnding();
+    }
+
+    private void RevokeFromStep(StepState step, string detail)
+    {
+        StopHolder(step);
+        Release(step.Id);
+        if (step.Locks!.Undo)
+        {
+            CompensationFailed(step.Id, FailureClass.Permanent, ReasonCode.LockTimeout, detail, incidentId: null);
+            return;
+        }
+        if (run.Ending is null)
+            Fail(step.Id, ReasonCode.LockTimeout, detail, incidentId: null);
+        else
+            Stopped(step.Id, ReasonCode.LockTimeout, detail, incidentId: null);
+        Advance();
+    }
+
+    /// <summary>Cancels by force the attempt of a step that is losing its locks.</summary>
+    private void StopHolder(StepState step)
+    {
+        if (step.Locks is not { GrantedAt: not null } hold || !RunTimers.IsUnderWay(step) || IsWithdrawn(step))
+            return;
+        actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, hold.AgentType!, Force: true));
+        Update(step.Id, s => s with { InDoubt = true });
+    }
+
+    /// <summary>Releases the locks of an attempt that was withdrawn before it started. The step asks again after a backoff that counts no failure.</summary>
+    private void AskAgain(StepState step)
+    {
+        const string Detail = "no worker had started the step, so it released its locks and asks again";
+        Release(step.Id);
+        Update(step.Id, s => s with { LockMisses = (s.LockMisses ?? 0) + 1 });
+        if (step.Locks!.Undo)
+            WaitForAnother(step.Id, StepStatus.CompensationWait, ReasonCode.LockTimeout, Detail, incidentId: null);
+        else if (run.Ending is null)
+            WaitForAnother(step.Id, StepStatus.RetryWait, ReasonCode.LockTimeout, Detail, incidentId: null);
+        else
+            Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, NotBegun, incidentId: null);
+        Advance();
+    }
+
+    /// <summary>Brings a poll forward to the start limit of a locked attempt, and after that to twice its age.</summary>
+    private DateTimeOffset WithinStartLimit(StepState step, DateTimeOffset poll) =>
+        step.StartLimit(context.Limits) is not { } limit
+            ? poll
+            : Earlier(poll, limit > context.Now ? limit : context.Now + (context.Now - step.SentAt!.Value));
+}
