@@ -23,7 +23,49 @@ public sealed class CatalogTests
         }
 
         ContractCatalog.For<SubmitRun>().Id.ShouldBe("run.submit.v1");
-        ContractCatalog.Find("run.submit.v2").ShouldBeNull();
+        ContractCatalog.Find("run.submit.v9").ShouldBeNull();
+    }
+
+    [Fact, Trait("req", "LCK-01")]
+    public void A_plan_with_locks_travels_only_as_a_version_that_older_hosts_cannot_read()
+    {
+        var step = new PlanStep { Id = "one", AgentType = "fees" };
+        SubmitRun Of(RunPlan plan) =>
+            new()
+            {
+                RunId = Guid.NewGuid(),
+                Requester = "ana",
+                Plan = plan,
+            };
+        var plain = new RunPlan { Name = "fees", Steps = [step] };
+
+        ContractCatalog.Of(Of(plain)).Id.ShouldBe("run.submit.v1");
+        foreach (
+            var plan in new[]
+            {
+                plain with
+                {
+                    Locks = ["a"],
+                },
+                plain with
+                {
+                    Steps = [step with { Locks = ["a"] }],
+                },
+                plain with
+                {
+                    Steps = [step with { Records = ["a"] }],
+                },
+            }
+        )
+        {
+            var body = ContractJson.Serialize(Of(plan));
+            ContractCatalog.Of(Of(plan)).Id.ShouldBe("run.submit.v2");
+            ContractReader.Read("run.submit.v2", "0", body, ContractLimits.Default).Problems.ShouldBeEmpty();
+            ContractReader
+                .Read("run.submit.v1", "5", body, ContractLimits.Default)
+                .Problems.ShouldHaveSingleItem()
+                .Message.ShouldContain("Send it as run.submit.v2");
+        }
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class WireFormTests
         foreach (var message in SampleMessages.All.SelectMany(pair => new[] { pair.Minimal, pair.Full }))
         {
             var body = ContractJson.Serialize(message);
-            var reading = read.Invoke(null, [ContractCatalog.For(message.GetType()).Id, "0", new ReadOnlyMemory<byte>(body), limits])!;
+            var reading = read.Invoke(null, [ContractCatalog.Of(message).Id, "0", new ReadOnlyMemory<byte>(body), limits])!;
             var copy = reading.GetType().GetProperty("Message")!.GetValue(reading);
 
             copy.ShouldNotBeNull();

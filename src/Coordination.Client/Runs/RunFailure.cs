@@ -25,6 +25,12 @@ public sealed class RunFailure : Exception
     {
         ArgumentNullException.ThrowIfNull(run);
         var where = run.FailedStep is { } step ? $" at step '{step}'" : "";
-        return $"Run '{call}' ({run.RunId}) is {run.Status}{where}: {run.Reason}{(run.Detail is { } detail ? $", {detail}" : "")}";
+        return $"Run '{call}' ({run.RunId}) is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}";
     }
+
+    // A rejected run has problems instead of a detail.
+    private static string? FirstProblem(RunInfo run) =>
+        run.Problems is { } problems && JsonPointer.Find(problems, "/0/message") is { } message
+            ? $"{JsonPointer.Find(problems, "/0/path")}: {message}"
+            : null;
 }

@@ -124,25 +124,38 @@ public sealed class RunDriver
     {
         var (work, cause, _, token) = delivery;
         var decision = decide(known);
-        var locking = decision.Next.Locks is null ? null : new RunLocking(store.Locks, decision.Next.RunId, before, isLockWake, delivery);
+        var (runId, tenant) = (decision.Next.RunId, cause.Tenant);
+        var locking = decision.Next.Locks is null
+            ? null
+            : new RunLocking(
+                runId,
+                before,
+                isLockWake,
+                names => store.Locks.LoadAsync(work, tenant, runId, names, token),
+                names => store.Locks.RecordsAsync(work, tenant, names, token)
+            );
         var cancelled = new HashSet<RunAction.CancelStep>();
         while (await LearnAsync() is { } more)
             decision = decide(known = more);
-        foreach (var next in locking is null ? [] : await locking.StoreAsync(limits))
-            mail.WakeForLocks(work, next, cause.Tenant);
+        if (locking is not null)
+        {
+            await store.Locks.StoreAsync(work, tenant, runId, locking.Changes, limits.LockDelay, token);
+            foreach (var next in locking.Changes.ToWake)
+                mail.WakeForLocks(work, next, tenant);
+        }
         return (decision, known);
 
         async ValueTask<RunContext?> LearnAsync()
         {
             // Few decisions depend on child runs, so these are loaded only when the rules ask for them.
             if (decision.NeedsChildren)
-                return known with { Called = await store.ChildrenAsync(work, decision.Next.RunId, token) };
+                return known with { Called = await store.ChildrenAsync(work, runId, token) };
             // The run need not wait for an attempt that no worker has begun.
             var stops = decision.Actions.OfType<RunAction.CancelStep>().Where(cancelled.Add).ToList();
             if (
                 before is not null
                 && stops.Count > 0
-                && await attempts.WithdrawAsync(work, before, cause.Tenant, stops, token) is { Count: > 0 } withdrawn
+                && await attempts.WithdrawAsync(work, before, tenant, stops, token) is { Count: > 0 } withdrawn
             )
                 return known with { Withdrawn = known.Withdrawn.Union(withdrawn).ToHashSet() };
             return locking is null ? null : await locking.ApplyAsync(decision, known);

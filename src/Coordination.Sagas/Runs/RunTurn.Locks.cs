@@ -47,7 +47,8 @@ internal sealed partial class RunTurn
                 AskedAt = context.Now,
             };
         var isGranted = context.Granted.ContainsKey(LockKey.Run);
-        run = run with { Locks = run.Locks with { Hold = isGranted ? Grant(stepId: null, request, run.Plan.HoldMs) : request } };
+        var hold = isGranted ? Grant(stepId: null, request, run.Plan.HoldMs) : request;
+        run = run with { Locks = run.Locks with { Hold = hold } };
         if (!isGranted)
             WaitForLocks(id, request);
         return isGranted;

@@ -11,26 +11,26 @@ namespace Coordination.EndToEnd.Tests.Trees;
 internal sealed class HeldCommits : IAsyncDisposable
 {
     private static int keys;
-    private readonly Fleet fleet;
+    private readonly IUnitOfWorkFactory units;
     private readonly IUnitOfWork holder;
     private readonly int key = Interlocked.Increment(ref keys);
 
-    private HeldCommits(Fleet fleet) => (this.fleet, holder) = (fleet, fleet.Units.Create());
+    private HeldCommits(IUnitOfWorkFactory units) => (this.units, holder) = (units, units.Create());
 
-    /// <param name="fleet">Whose database.</param>
+    /// <param name="units">Whose database.</param>
     /// <param name="table">Which table is written.</param>
     /// <param name="rows">A condition for the row as written, <c>NEW</c>.</param>
-    public static async Task<HeldCommits> OfAsync(Fleet fleet, string table, string rows)
+    public static async Task<HeldCommits> OfAsync(IUnitOfWorkFactory units, string table, string rows)
     {
-        var held = new HeldCommits(fleet);
+        var held = new HeldCommits(units);
         await held.holder.QueryAsync(new Statement($"SELECT pg_advisory_xact_lock({held.key})"), _ => 0);
-        await fleet.Units.ExecuteAsync(
+        await units.ExecuteAsync(
             new Statement(
                 $"CREATE FUNCTION coordination.hold_{held.key}() RETURNS trigger LANGUAGE plpgsql AS "
                     + $"'BEGIN PERFORM pg_advisory_xact_lock_shared({held.key}); RETURN NULL; END'"
             )
         );
-        await fleet.Units.ExecuteAsync(
+        await units.ExecuteAsync(
             new Statement(
                 $"CREATE CONSTRAINT TRIGGER hold_{held.key} AFTER INSERT OR UPDATE ON coordination.{table} DEFERRABLE INITIALLY DEFERRED "
                     + $"FOR EACH ROW WHEN ({rows}) EXECUTE FUNCTION coordination.hold_{held.key}()"
@@ -40,22 +40,22 @@ internal sealed class HeldCommits : IAsyncDisposable
     }
 
     /// <summary>Returns when a transaction has done all it does and waits in its COMMIT.</summary>
-    public Task ArrivesAsync() => UntilWaitingAsync(fleet, $"l.locktype = 'advisory' AND l.objid = {key}", "a transaction to be held");
+    public Task ArrivesAsync() => UntilWaitingAsync(units, $"l.locktype = 'advisory' AND l.objid = {key}", "a transaction to be held");
 
     /// <summary>Returns when a transaction waits for a row that another one has locked.</summary>
-    public static Task MeetAsync(Fleet fleet) =>
-        UntilWaitingAsync(fleet, "l.locktype IN ('transactionid', 'tuple')", "one transaction to wait for the other");
+    public static Task MeetAsync(IUnitOfWorkFactory units) =>
+        UntilWaitingAsync(units, "l.locktype IN ('transactionid', 'tuple')", "one transaction to wait for the other");
 
     /// <summary>What was held commits, and nothing is held any more.</summary>
     public ValueTask LetGoAsync() => holder.DisposeAsync();
 
     public ValueTask DisposeAsync() => LetGoAsync();
 
-    private static Task UntilWaitingAsync(Fleet fleet, string which, string what) =>
+    private static Task UntilWaitingAsync(IUnitOfWorkFactory units, string which, string what) =>
         Eventually.Until(
             async () =>
                 (
-                    await fleet.Units.QueryAsync(
+                    await units.QueryAsync(
                         new Statement(
                             "SELECT count(*) FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid "
                                 + $"WHERE a.datname = current_database() AND NOT l.granted AND {which}"

@@ -80,8 +80,8 @@ public sealed class Transactions_that_meet
         var signals = new Signals();
         await using var fleet = await Fleet.StartAsync(ct);
         await fleet.WorkAsync(services => services.AddSingleton(signals).AddAgent<Payer>("payer"), "payer");
-        await using var admitting = await HeldCommits.OfAsync(fleet, "effect_journal", "NEW.kind = 'intent'");
-        await using var stopping = await HeldCommits.OfAsync(fleet, "fleet_stop", "TRUE");
+        await using var admitting = await HeldCommits.OfAsync(fleet.Units, "effect_journal", "NEW.kind = 'intent'");
+        await using var stopping = await HeldCommits.OfAsync(fleet.Units, "fleet_stop", "TRUE");
         var run = await fleet.SubmitAsync(One("payer"));
         await admitting.ArrivesAsync();
         var stop = new StopClient(fleet.Units, TimeProvider.System).StopAsync(StopTarget.Everything, "ann", cancellationToken: ct);
@@ -91,7 +91,7 @@ public sealed class Transactions_that_meet
         if (stopFirst)
         {
             // The stop is in force, and is not answered while a call may still be admitted.
-            await HeldCommits.MeetAsync(fleet);
+            await HeldCommits.MeetAsync(fleet.Units);
             stop.IsCompleted.ShouldBeFalse();
             signals.Call.Task.IsCompleted.ShouldBeFalse();
         }
@@ -114,8 +114,8 @@ public sealed class Transactions_that_meet
         var (fleet, signals) = await FleetAsync();
         await using var _ = fleet;
         await using var held = cancelFirst
-            ? await HeldCommits.OfAsync(fleet, "run", "NEW.status IN ('Cancelling', 'Cancelled')")
-            : await HeldCommits.OfAsync(fleet, "run_child", "TRUE");
+            ? await HeldCommits.OfAsync(fleet.Units, "run", "NEW.status IN ('Cancelling', 'Cancelled')")
+            : await HeldCommits.OfAsync(fleet.Units, "run_child", "TRUE");
         var top = await fleet.SubmitAsync(One("caller"));
         await fleet.UntilAsync(1, "step_claim", $"run_id = '{top}' AND owner IS NOT NULL");
         Task CancelAsync() => fleet.Runs.CancelAsync(top, "ann");
@@ -129,7 +129,7 @@ public sealed class Transactions_that_meet
             signals.Call.SetResult();
         else
             await CancelAsync();
-        await HeldCommits.MeetAsync(fleet);
+        await HeldCommits.MeetAsync(fleet.Units);
         await held.LetGoAsync();
 
         (await fleet.Runs.WaitAsync(top, Fleet.Soon)).Status.ShouldBe("cancelled");
@@ -160,8 +160,8 @@ public sealed class Transactions_that_meet
         var (fleet, signals) = await FleetAsync(waitInPlace);
         await using var _ = fleet;
         await using var held = endFirst
-            ? await HeldCommits.OfAsync(fleet, "run", "NEW.ended_at IS NOT NULL AND NEW.parent_call IS NOT NULL")
-            : await HeldCommits.OfAsync(fleet, "step_claim", "NEW.owner IS NULL AND NEW.state = 'open'");
+            ? await HeldCommits.OfAsync(fleet.Units, "run", "NEW.ended_at IS NOT NULL AND NEW.parent_call IS NOT NULL")
+            : await HeldCommits.OfAsync(fleet.Units, "step_claim", "NEW.owner IS NULL AND NEW.state = 'open'");
         if (endFirst)
             signals.End.SetResult();
         signals.Call.SetResult();
@@ -170,7 +170,7 @@ public sealed class Transactions_that_meet
         if (endFirst && await fleet.CountAsync("step_claim", $"run_id = '{top}' AND owner IS NULL") > 0)
             return false;
         signals.End.TrySetResult();
-        await HeldCommits.MeetAsync(fleet);
+        await HeldCommits.MeetAsync(fleet.Units);
         await held.LetGoAsync();
 
         // Nobody else would wake it for half an hour.
