@@ -37,7 +37,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
             CheckExclusion();
         }
 
-        runs.ShouldAllBe(run => !run.State.IsActive);
+        runs.Where(run => run.State.IsActive).ShouldBeEmpty();
         table.Rows.ShouldBeEmpty();
         foreach (var name in All)
             (table.Read([name])[name].Value?.GetInt32() ?? 0).ShouldBe(increments[name]);
@@ -131,7 +131,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
         foreach (var (one, other) in working.SelectMany(one => working.Select(other => (one, other))))
         {
             if (one[^1].Names.Intersect(other[^1].Names, StringComparer.Ordinal).Any())
-                one.Zip(other).ShouldAllBe(pair => pair.First.Id == pair.Second.Id);
+                one.Zip(other).Where(pair => pair.First.Id != pair.Second.Id).ShouldBeEmpty();
         }
     }
 
