@@ -54,8 +54,13 @@ internal sealed class Locks : Migration
             DECLARE
                 token bigint := nextval('coordination.lock_token');
             BEGIN
+                -- Only an installation that can have teams has has_claim, so no other login may reach that statement.
+                IF left(CAST(SESSION_USER AS text), 5) = 'team-' THEN
+                    IF NOT EXISTS (SELECT FROM coordination.step_claim c WHERE c.id = of_claim AND coordination.has_claim(c.run_id)) THEN
+                        RETURN NULL;
+                    END IF;
+                END IF;
                 RETURN (SELECT token FROM coordination.step_claim c WHERE c.id = of_claim AND c.epoch = of_epoch AND c.state = 'open'
-                    AND (left(CAST(SESSION_USER AS text), 5) <> 'team-' OR coordination.has_claim(c.run_id))
                     AND EXISTS (SELECT FROM coordination.lock_request r
                         WHERE r.run_id = c.run_id AND r.step_id IN (c.step_id, '') AND r.granted_at IS NOT NULL AND r.closed_until IS NULL));
             END $$;
