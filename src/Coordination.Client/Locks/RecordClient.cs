@@ -18,7 +18,7 @@ public sealed class RecordClient
 
     /// <summary>Returns the current version of a record, or null if it has never been written. It takes no lock and waits for none.</summary>
     /// <param name="name">The record's name.</param>
-    /// <param name="tenant">Null means the tenant of the calling step, or <c>default</c> outside a step.</param>
+    /// <param name="tenant">Null means the tenant of the calling step, or else that of the login's team, or else <c>default</c>.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <exception cref="ArgumentException">The name or the tenant is invalid.</exception>
     /// <exception cref="InvalidOperationException">The team of this login was not granted the name.</exception>
@@ -29,7 +29,7 @@ public sealed class RecordClient
     /// <param name="name">The record's name.</param>
     /// <param name="limit">1 to 1,000.</param>
     /// <param name="before">Returns only versions below this one, for the next page.</param>
-    /// <param name="tenant">Null means the tenant of the calling step, or <c>default</c> outside a step.</param>
+    /// <param name="tenant">Null means the tenant of the calling step, or else that of the login's team, or else <c>default</c>.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
     /// <exception cref="InvalidOperationException">The team of this login was not granted the name.</exception>
@@ -60,7 +60,7 @@ public sealed class RecordClient
     /// <param name="name">The record's name.</param>
     /// <param name="value">Up to 32 KB as JSON, serialized by the agents' JSON rules.</param>
     /// <param name="ifVersion">The version that the caller read; 0 for a record that has never been written.</param>
-    /// <param name="tenant">Null means the tenant of the calling step, or <c>default</c> outside a step.</param>
+    /// <param name="tenant">Null means the tenant of the calling step, or else that of the login's team, or else <c>default</c>.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The new version.</returns>
     /// <exception cref="RecordConflictException">The record has another version, or is locked.</exception>

@@ -65,20 +65,24 @@ internal sealed class Locks : Migration
                         WHERE r.run_id = c.run_id AND r.step_id IN (c.step_id, '') AND r.granted_at IS NOT NULL AND r.closed_until IS NULL));
             END $$;
 
-            CREATE FUNCTION coordination.record_check(of_tenant text, of_name text) RETURNS void
+            -- Returns the record's tenant if the login may use the record. For a team, the default tenant means its own, as in its messages.
+            CREATE FUNCTION coordination.record_check(of_tenant text, of_name text) RETURNS text
                 LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             BEGIN
-                IF left(CAST(SESSION_USER AS text), 5) = 'team-' AND NOT EXISTS (
-                    SELECT FROM coordination.team t, unnest(string_to_array(t.locks, ',')) prefix
-                    WHERE t.name = substr(SESSION_USER, 6) AND t.tenant = of_tenant AND prefix <> '' AND (prefix = '*' OR starts_with(of_name, prefix))) THEN
-                    RAISE EXCEPTION 'The team may not use this record.' USING ERRCODE = '42501';
+                IF left(CAST(SESSION_USER AS text), 5) = 'team-' THEN
+                    SELECT t.tenant INTO of_tenant FROM coordination.team t, unnest(string_to_array(t.locks, ',')) prefix
+                    WHERE t.name = substr(SESSION_USER, 6) AND of_tenant IN (t.tenant, 'default') AND prefix <> '' AND (prefix = '*' OR starts_with(of_name, prefix));
+                    IF NOT FOUND THEN
+                        RAISE EXCEPTION 'The team may not use this record.' USING ERRCODE = '42501';
+                    END IF;
                 END IF;
+                RETURN of_tenant;
             END $$;
 
             CREATE FUNCTION coordination.record_read(of_tenant text, of_name text, below bigint, most integer) RETURNS SETOF coordination.coord_v1_records
                 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
                 SELECT coordination.record_check(of_tenant, of_name);
-                SELECT * FROM coordination.coord_v1_records r WHERE r.tenant = of_tenant AND r.name = of_name AND r.version < below
+                SELECT * FROM coordination.coord_v1_records r WHERE r.tenant = (SELECT coordination.record_check(of_tenant, of_name)) AND r.name = of_name AND r.version < below
                 ORDER BY r.version DESC LIMIT least(most, 1000)
             $$;
 
@@ -86,7 +90,7 @@ internal sealed class Locks : Migration
             CREATE FUNCTION coordination.record_put(of_tenant text, of_name text, expected bigint, new_value text, author text, OUT found_version bigint, OUT held_by uuid)
                 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             BEGIN
-                PERFORM coordination.record_check(of_tenant, of_name);
+                of_tenant := coordination.record_check(of_tenant, of_name);
                 IF length(of_name) NOT BETWEEN 1 AND 200 OR octet_length(new_value) > 32768 OR CAST(new_value AS json) IS NULL OR length(author) > 200 THEN
                     RAISE EXCEPTION 'A record needs a name of 1 to 200 characters and at most 32 KB of JSON.' USING ERRCODE = '22003';
                 END IF;
