@@ -30,7 +30,11 @@ internal sealed record StepAt
     /// <summary>The last suspension, unless the step has resumed.</summary>
     public Suspended? Wait
     {
-        get => Status is StepWords.Dispatched or StepWords.Compensating ? field : null;
+        get =>
+            Status is StepWords.Dispatched or StepWords.Compensating
+            || (Status is StepWords.Pending or StepWords.CompensationWait && field?.Reason == Contracts.V1.WaitReason.Lock)
+                ? field
+                : null;
         init;
     }
     public long? SuspendedMs { get; init; }
