@@ -128,7 +128,7 @@ public sealed class A_plan_with_locks
 
         var paused = RunClock.After(held, new RunPause(TimeSpan.FromMinutes(1), DateTimeOffset.UnixEpoch, TimeSpan.Zero));
 
-        RunTimers.Of(paused)[new(RunTimerKind.Hold, "one")].ShouldBe(DateTimeOffset.UnixEpoch.AddSeconds(65));
+        RunTimers.Of(paused)[new(RunTimerKind.Hold, "one", 1)].ShouldBe(DateTimeOffset.UnixEpoch.AddSeconds(65));
     }
 
     [Theory, Trait("req", "STA-01")]
