@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using Spectre.Console;
 using TicketTriage;
 using TicketTriage.Ballots;
+using TicketTriage.Dining;
 using TicketTriage.Models;
 using TicketTriage.People;
 using TicketTriage.Runaway;
@@ -21,12 +22,13 @@ static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
     try
     {
         // Beside the start, which keeps only one processor busy.
-        var reading = options is { Submits: true, Runaway: false } ? Task.Run(() => ReadAsync(options, stop), stop) : null;
+        var reading = options is { Submits: true, Runaway: false, Dining: false } ? Task.Run(() => ReadAsync(options, stop), stop) : null;
         await Servers.WaitAsync(options, stop);
         using var host = Composition.Build(options);
         await PrepareTablesAsync(host.Services.GetRequiredService<SchemaMigrator>(), options, stop);
         await StartAsync(host, options, stop);
         return options.Runaway ? await RunawayDemo.RunAsync(host, stop)
+            : options.Dining ? await DiningDemo.RunAsync(host, options.Rounds, stop)
             : reading is not null ? await SubmitAsync(host, options, await reading, stop)
             : await ServeAsync(host, options, stop);
     }
@@ -55,7 +57,10 @@ static async Task StartAsync(IHost host, SampleOptions options, CancellationToke
         );
     }
 
-    if (options is { HostsAgents: true, RefundBallot: false, Chat: null } && options.Agents.Intersect(Fleet.ModelAgentTypes).Any())
+    if (
+        options is { HostsAgents: true, RefundBallot: false, Dining: false, Chat: null }
+        && options.Agents.Intersect(Fleet.ModelAgentTypes).Any()
+    )
     {
         Console.WriteLine(
             $"The agents ask {ScriptedModel.Name}: a built-in script, not an LLM, with illustrative prices."

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using TicketTriage.Outside;
 
 namespace TicketTriage.Running;
@@ -97,6 +98,18 @@ public static class CommandLine
         Description = "Instead of the tickets, start two agents that ask each other for clarification until the host holds their loop.",
     };
 
+    private static readonly Option<bool> Dining = new("--dining")
+    {
+        Description =
+            "Instead of the tickets, let five agents share five forks as recorded models did: first on their own, then with locks.",
+    };
+
+    private static readonly Option<int?> Rounds = new("--rounds")
+    {
+        Description = $"With --dining: the rounds with locks for each model, 1 to 10000. Default: {SampleOptions.DefaultRounds}.",
+        HelpName = "N",
+    };
+
     private static readonly Option<bool> Monitor = new("--monitor")
     {
         Description =
@@ -135,13 +148,15 @@ public static class CommandLine
             RefundBallot,
             WithoutConsensus,
             Runaway,
+            Dining,
+            Rounds,
             Monitor,
             NoMonitor,
             MonitorUrl,
         };
         command.Validators.Add(result =>
         {
-            foreach (var problem in Problems(result))
+            foreach (var problem in Problems(result).Concat(DiningProblems(result)))
             {
                 result.AddError(problem);
             }
@@ -243,6 +258,35 @@ public static class CommandLine
         }
     }
 
+    private static IEnumerable<string> DiningProblems(System.CommandLine.Parsing.CommandResult line)
+    {
+        foreach (var other in new Option[] { RefundBallot, WithoutConsensus, Runaway, Tickets, DataSet, ChatEndpoint, Monitor })
+        {
+            if (line.GetValue(Dining) && line.GetResult(other) is { Implicit: false })
+            {
+                yield return $"--dining reads no tickets, asks no model and only prints a table: omit {other.Name}.";
+            }
+        }
+
+        if (line.GetValue(Dining) && line.GetValue(Part) != Role.All)
+        {
+            yield return "--dining runs everything in one process: omit --role.";
+        }
+
+        // The parser reports a value that is no number.
+        if (line.GetResult(Rounds) is { Tokens: [var rounds] } && int.TryParse(rounds.Value, CultureInfo.InvariantCulture, out var count))
+        {
+            if (!line.GetValue(Dining))
+            {
+                yield return "--rounds requires --dining.";
+            }
+            else if (count is < 1 or > 10_000)
+            {
+                yield return "--rounds must be 1 to 10000.";
+            }
+        }
+    }
+
     private static SampleOptions Read(ParseResult line)
     {
         var agents = line.GetValue(Agent) ?? [];
@@ -260,6 +304,8 @@ public static class CommandLine
             RefundBallot = line.GetValue(RefundBallot) || line.GetValue(WithoutConsensus),
             WithoutConsensus = line.GetValue(WithoutConsensus),
             Runaway = line.GetValue(Runaway),
+            Dining = line.GetValue(Dining),
+            Rounds = line.GetValue(Rounds) ?? SampleOptions.DefaultRounds,
             Monitor = line.GetValue(Monitor) || (IsOnTerminal(line) && !line.GetValue(NoMonitor)),
             MonitorUrl = line.GetValue(MonitorUrl)!,
             Chat =
@@ -277,6 +323,7 @@ public static class CommandLine
         !Console.IsInputRedirected
         && !Console.IsOutputRedirected
         && line.GetValue(Part) == Role.All
+        && !line.GetValue(Dining)
         && !line.GetValue(RefundBallot)
         && !line.GetValue(WithoutConsensus);
 

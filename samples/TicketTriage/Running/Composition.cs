@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using OpenAI;
 using TicketTriage.Agents;
 using TicketTriage.Ballots;
+using TicketTriage.Dining;
 using TicketTriage.Models;
 using TicketTriage.Outside;
 using TicketTriage.People;
@@ -43,6 +44,10 @@ public static class Composition
             else if (options.Runaway)
             {
                 RunawayDemo.AddAgents(builder.Services);
+            }
+            else if (options.Dining)
+            {
+                DiningDemo.AddAgents(builder.Services);
             }
             else if (options is { Monitor: true, Submits: true })
             {

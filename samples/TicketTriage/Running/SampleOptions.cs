@@ -21,6 +21,8 @@ public enum Role
 /// <summary>The command line, understood.</summary>
 public sealed record SampleOptions
 {
+    public const int DefaultRounds = 10;
+
     public Role Role { get; init; } = Role.All;
 
     /// <summary>Null: the tickets that come with the program.</summary>
@@ -52,6 +54,12 @@ public sealed record SampleOptions
 
     /// <summary>Starts a loop between two agents instead of handling tickets.</summary>
     public bool Runaway { get; init; }
+
+    /// <summary>Lets agents share forks instead of handling tickets.</summary>
+    public bool Dining { get; init; }
+
+    /// <summary>The rounds with locks that the diners of each model play.</summary>
+    public int Rounds { get; init; } = DefaultRounds;
 
     /// <summary>Serves the monitor, submits work for people beside the tickets, and goes on until it is stopped.</summary>
     public bool Monitor { get; init; }
