@@ -19,6 +19,7 @@ if (args.Contains("--help"))
 
           bench/journal.sh [--rounds N]     interleaved rounds, 1 to 20; 5 where nothing is said
           bench/journal.sh --budgets        only what a budget adds to a model call; under a minute
+          bench/journal.sh --turns          only how long a small tenant waits behind a large one; about a minute
 
         The call itself takes a millisecond. "raw" is a row written by hand before and after it, each in a commit of its own.
         """
@@ -32,6 +33,12 @@ if (args is ["--budgets"])
     return 0;
 }
 
+if (args is ["--turns"])
+{
+    await TenantTurns.RunAsync();
+    return 0;
+}
+
 var rounds =
     args is ["--rounds", var text] && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n is >= 1 and <= 20
         ? n
@@ -39,7 +46,7 @@ var rounds =
     : 0;
 if (rounds == 0)
 {
-    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets]");
+    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns]");
     return 2;
 }
 

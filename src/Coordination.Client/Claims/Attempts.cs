@@ -156,9 +156,12 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     {
         var message = JsonSerializer.SerializeToNode(command, command.GetType(), StoredCommand.Json)!.AsObject();
         message["compensating"] = command is CompensateStep;
+        // Ordinary steps take the columns' defaults, so that they also work before the workers' tables are migrated.
+        var lane = Lane.Of(command, envelope.Tenant);
+        var (columns, values) = lane.IsOrdinary ? ("", "") : (", turn_rank, fairness_key", ", @turn_rank, @fairness_key");
         work.Execute(
             new Statement(
-                $"INSERT INTO {table} ({Columns}) VALUES ({Row("'open'", sql.Now)}) ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING",
+                $"INSERT INTO {table} ({Columns}{columns}) VALUES ({Row("'open'", sql.Now)}{values}) ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING",
                 [
                     .. Values(
                         new AttemptKey(
@@ -172,6 +175,7 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
                     ),
                     ("message", JsonSerializer.SerializeToUtf8Bytes(message), ColumnKind.Bytes),
                     ("envelope", JsonSerializer.Serialize(envelope, StoredCommand.Json), ColumnKind.Text),
+                    .. lane.IsOrdinary ? [] : lane.Parameters,
                 ]
             )
         );

@@ -51,8 +51,8 @@ internal sealed partial class ClaimStore
     }
 
     /// <summary>
-    /// Takes over up to <paramref name="limit"/> waiting claims of one kind: expired claims that have lost an owner at least twice, other expired
-    /// claims, or claims that wait for a compatible worker such as this one.
+    /// Takes over up to <paramref name="limit"/> waiting claims of one kind: expired claims that have lost an owner at least twice, claims that wait for a
+    /// compatible worker such as this one, or all others. Those take <see cref="FairTurns"/>; the first two kinds go by age.
     /// </summary>
     public async Task<IReadOnlyList<StepClaim>> TakeOverAsync(
         IClaimTaker agent,
@@ -61,41 +61,67 @@ internal sealed partial class ClaimStore
         CancellationToken cancellationToken
     )
     {
-        var (alone, expired) = (which == Waiting.Suspect, $"expires_at <= (SELECT {sql.Now})");
-        var condition = which switch
-        {
-            Waiting.Suspect => $"{expired} AND owner IS NOT NULL AND crashes > 0",
-            Waiting.Incompatible => WorkerNeeds.Met(sql),
-            _ => $"{expired} AND (owner IS NULL OR crashes = 0)",
-        };
         var askedAt = time.GetTimestamp();
         await using var work = units.Create();
-        var claims = await work.QueryAsync(
-            new Statement(
-                $"""
-                WITH available AS MATERIALIZED (
-                  SELECT id, CASE WHEN owner IS NULL AND (epoch > 0 OR needs_contract IS NOT NULL) THEN expires_at END AS due_at
-                  FROM {table} WHERE state = 'open' AND agent_type = @agent AND {condition}
-                  ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
-                UPDATE {table} SET owner = @owner, epoch = epoch + 1, crashes = crashes + CASE WHEN owner IS NULL THEN 0 ELSE 1 END,
-                  expires_at = {sql.NowPlus("@ttl")}, claimed_at = {sql.Now}
-                WHERE id IN (SELECT id FROM available)
-                RETURNING id, epoch, message, envelope, crashes, cancel_requested, claimed_at, wakes, held_places,
-                  (SELECT due_at FROM available WHERE available.id = step_claim.id)
-                """,
-                [
-                    ("agent", agent.Type, ColumnKind.Text),
-                    ("limit", limit, ColumnKind.Int32),
-                    Owner,
-                    Ttl,
-                    .. which == Waiting.Incompatible ? WorkerNeeds.Parameters(agent) : [],
-                ]
-            ),
-            row => Read(row, askedAt) with { Alone = alone },
-            cancellationToken
-        );
+        var claims =
+            which == Waiting.Free
+                ? await turns.PickAsync(work, agent.Type, limit, (TakeInTurn, [Owner, Ttl]), row => Read(row, askedAt), cancellationToken)
+                : await work.QueryAsync(
+                    TakeOldest(agent, limit, which),
+                    row => Read(row, askedAt) with { Alone = which == Waiting.Suspect },
+                    cancellationToken
+                );
         await work.CommitAsync(cancellationToken);
         return claims;
+    }
+
+    private const string DueAt = "CASE WHEN owner IS NULL AND (epoch > 0 OR needs_contract IS NOT NULL) THEN expires_at END AS due_at";
+
+    private readonly FairTurns turns = new();
+
+    private string Expired => $"expires_at <= (SELECT {sql.Now})";
+
+    // The index of lanes says "not done" instead of "open", so that the planner cannot search for a lane through the index by age.
+    private Backlog Backlog =>
+        new(
+            table,
+            Id: "id",
+            Age: "expires_at",
+            Indexed: "state <> 'done' AND (owner IS NULL OR turn_rank = 0)",
+            Open: "state = 'open'",
+            Due: $"{Expired} AND (owner IS NULL OR crashes = 0)",
+            Columns: $", {DueAt}"
+        );
+
+    private string TakeInTurn => field ??= $"{Backlog.Pick(sql)} {TakeAvailable}, {Backlog.Returning}";
+
+    private string TakeAvailable =>
+        $"""
+            UPDATE {table} SET owner = @owner, epoch = epoch + 1, crashes = crashes + CASE WHEN owner IS NULL THEN 0 ELSE 1 END,
+              expires_at = {sql.NowPlus("@ttl")}, claimed_at = {sql.Now}
+            WHERE id IN (SELECT id FROM available)
+            RETURNING id, epoch, message, envelope, crashes, cancel_requested, claimed_at, wakes, held_places,
+              (SELECT due_at FROM available WHERE available.id = step_claim.id)
+            """;
+
+    private Statement TakeOldest(IClaimTaker agent, int limit, Waiting which)
+    {
+        var condition = which == Waiting.Suspect ? $"{Expired} AND owner IS NOT NULL AND crashes > 0" : WorkerNeeds.Met(sql);
+        return new Statement(
+            $"""
+            WITH available AS MATERIALIZED (
+              SELECT id, {DueAt} FROM {table} WHERE state = 'open' AND agent_type = @agent AND {condition}
+              ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
+            {TakeAvailable}
+            """,
+            [
+                ("agent", agent.Type, ColumnKind.Text),
+                ("limit", limit, ColumnKind.Int32),
+                Owner,
+                Ttl,
+                .. which == Waiting.Incompatible ? WorkerNeeds.Parameters(agent) : [],
+            ]
+        );
     }
 
     /// <summary>

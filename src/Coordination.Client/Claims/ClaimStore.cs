@@ -102,9 +102,9 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         new(
             $"""
             INSERT INTO {table} (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, owner, epoch, crashes, expires_at,
-              cancel_requested, needs_contract, message, envelope, created_at, claimed_at)
+              cancel_requested, needs_contract, message, envelope, created_at, claimed_at, turn_rank, fairness_key)
             VALUES (@id, @run, @step, @attempt, @compensating, @agent, @tenant, {stateOwnerEpoch}, 0, {expires},
-              FALSE, @needs_contract, @message, @envelope, {sql.Now}, {sql.Now})
+              FALSE, @needs_contract, @message, @envelope, {sql.Now}, {sql.Now}, @turn_rank, @fairness_key)
             ON CONFLICT (run_id, step_id, attempt, compensating) DO NOTHING
             """,
             [
@@ -118,6 +118,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
                 ("needs_contract", needsContract, ColumnKind.Text),
                 ("message", StoredCommand.Write(claim.Command), ColumnKind.Bytes),
                 ("envelope", JsonSerializer.Serialize(claim.Envelope, StoredCommand.Json), ColumnKind.Text),
+                .. Lane.Of(claim.Command, claim.Envelope.Tenant).Parameters,
                 .. more,
             ]
         );

@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 1;
+    public const int Revision = 2;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -66,7 +66,13 @@ internal static class TableRights
             ForAgents = true,
             Sees = OwnClaims,
             Inserts = _ => IsAssigned,
-            Bounds = [.. Times("expires_at", "created_at", "claimed_at"), .. Numbers(Counter, "crashes", "wakes", "epoch")],
+            Bounds =
+            [
+                .. Times("expires_at", "created_at", "claimed_at"),
+                .. Numbers(Counter, "crashes", "wakes", "epoch"),
+                "turn_rank BETWEEN 0 AND 3",
+                "length(fairness_key) <= 100",
+            ],
         },
         new("effect_journal", "SELECT, INSERT")
         {

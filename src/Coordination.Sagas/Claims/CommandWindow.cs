@@ -26,17 +26,35 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     // The agent types for which this process has held commands back.
     private readonly ConcurrentDictionary<string, byte> holding = new(StringComparer.Ordinal);
 
+    private readonly FairTurns turns = new();
+
+    private Backlog Backlog => new(table, Id: "token", Age: "created_at", Indexed: "sent_at IS NULL", Open: "sent_at IS NULL", Due: "TRUE");
+
+    private string LetGo =>
+        field ??=
+            $"{Backlog.Pick(sql)} UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (SELECT token FROM available) RETURNING token, {Backlog.Returning}";
+
     /// <summary>Releases all held commands of a type that turned out to use the library, whose workers store the commands they cannot start.</summary>
     public async ValueTask ReleaseAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
-        if (holding.TryRemove(agentType, out _))
-            await LetGoAsync(work, agentType, int.MaxValue, cancellationToken);
+        if (!holding.TryRemove(agentType, out _))
+            return;
+        var all = new Statement(
+            $"""
+            UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (
+              SELECT token FROM {table} WHERE agent_type = @type AND sent_at IS NULL {sql.ForUpdateSkipLocked})
+            RETURNING token
+            """,
+            ("type", agentType, ColumnKind.Text)
+        );
+        Send(work, await work.QueryAsync(all, row => sql.ReadGuid(row, 0), cancellationToken));
     }
 
     /// <summary>Sends a command now, or holds it until the window has capacity.</summary>
     /// <param name="work">The unit of work of the decision.</param>
     /// <param name="command">The message.</param>
     /// <param name="attempt">The attempt that the command starts.</param>
+    /// <param name="lane">Where the command waits if it is held.</param>
     /// <param name="time">The agent's timeout, counted from when the command is sent.</param>
     /// <param name="atMost">The longest time the command may be held.</param>
     /// <param name="cancellationToken">Cancels.</param>
@@ -44,6 +62,7 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         IUnitOfWork work,
         OutgoingMessage command,
         AttemptKey attempt,
+        Lane lane,
         TimeSpan time,
         TimeSpan atMost,
         CancellationToken cancellationToken
@@ -61,10 +80,17 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         work.Send(goes ? command : command with { Token = token, Delay = atMost, Ordered = false });
         work.Execute(
             new Statement(
-                $"INSERT INTO {table} (token, agent_type, time_ms, sent_at, created_at) VALUES (@token, @type, @time, {(goes ? sql.Now : "NULL")}, {sql.Now})",
-                ("token", token, ColumnKind.Uuid),
-                ("type", attempt.AgentType, ColumnKind.Text),
-                ("time", (long)time.TotalMilliseconds, ColumnKind.Int64)
+                $"""
+                INSERT INTO {table} (token, agent_type, time_ms, sent_at, created_at, tenant, turn_rank, fairness_key)
+                VALUES (@token, @type, @time, {(goes ? sql.Now : "NULL")}, {sql.Now}, @tenant, @turn_rank, @fairness_key)
+                """,
+                [
+                    ("token", token, ColumnKind.Uuid),
+                    ("type", attempt.AgentType, ColumnKind.Text),
+                    ("time", (long)time.TotalMilliseconds, ColumnKind.Int64),
+                    ("tenant", lane.Tenant, ColumnKind.Text),
+                    .. lane.Parameters,
+                ]
             )
         );
     }
@@ -124,29 +150,16 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         await NextAsync(work, attempt.AgentType, cancellationToken);
     }
 
-    /// <summary>Releases as many held commands as the window allows, the oldest first.</summary>
+    /// <summary>Releases as many held commands as the window allows, in <see cref="FairTurns"/>.</summary>
     private async ValueTask NextAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
         if (await HasCapacityAsync(work, agentType, cancellationToken) is > 0 and var room)
-            await LetGoAsync(work, agentType, room, cancellationToken);
+            Send(work, await turns.PickAsync(work, agentType, room, (LetGo, []), row => sql.ReadGuid(row, 0), cancellationToken));
     }
 
-    private async ValueTask LetGoAsync(IUnitOfWork work, string agentType, int most, CancellationToken cancellationToken)
+    private static void Send(IUnitOfWork work, IEnumerable<Guid> tokens)
     {
-        var next = await work.QueryAsync(
-            new Statement(
-                $"""
-                UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (
-                  SELECT token FROM {table} WHERE agent_type = @type AND sent_at IS NULL ORDER BY created_at LIMIT @most {sql.ForUpdateSkipLocked})
-                RETURNING token
-                """,
-                ("type", agentType, ColumnKind.Text),
-                ("most", most, ColumnKind.Int32)
-            ),
-            row => sql.ReadGuid(row, 0),
-            cancellationToken
-        );
-        foreach (var token in next)
+        foreach (var token in tokens)
             work.MoveTimer(token, TimeSpan.Zero);
     }
 

@@ -300,3 +300,11 @@ SELECT tenant, name, version, value, run_id, step_id, written_by, written_at, re
 
 INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
 VALUES ('20261228080100_Locks', '10.0.15');
+
+ALTER TABLE agent_order ADD COLUMN turn_rank INTEGER NOT NULL DEFAULT 2;
+ALTER TABLE agent_order ADD COLUMN tenant TEXT NOT NULL DEFAULT '';
+ALTER TABLE agent_order ADD COLUMN fairness_key TEXT NOT NULL DEFAULT '';
+CREATE INDEX ix_agent_order_lane ON agent_order (agent_type, turn_rank, tenant, fairness_key, created_at) WHERE sent_at IS NULL;
+
+INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
+VALUES ('20261228080300_CommandLanes', '10.0.15');

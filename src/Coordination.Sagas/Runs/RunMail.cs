@@ -60,6 +60,7 @@ internal sealed class RunMail(EnvelopeFactory envelopes, RunLimits limits, Attem
                                 sent.AgentType,
                                 saga.Tenant
                             ),
+                            Lane.Of(sent.Message, saga.Tenant),
                             TimeOf(action) + limits.QueueAllowance,
                             run[sent.Message.StepId].WaitEndsAt!.Value - run[sent.Message.StepId].SentAt!.Value,
                             cancellationToken

@@ -116,6 +116,11 @@ internal sealed class AgentOrderRecord
     /// <summary>Null while the command waits for capacity in the window.</summary>
     public DateTimeOffset? SentAt { get; set; }
     public DateTimeOffset CreatedAt { get; set; }
+
+    /// <summary>With <see cref="Tenant"/> and <see cref="FairnessKey"/>, the command's <see cref="Lane"/>.</summary>
+    public int TurnRank { get; set; }
+    public required string Tenant { get; set; }
+    public required string FairnessKey { get; set; }
 }
 
 /// <summary>One process that hosts an agent type, as of its last announcement.</summary>

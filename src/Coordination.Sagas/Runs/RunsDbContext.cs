@@ -102,6 +102,9 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
             order.ToTable("agent_order");
             order.HasKey(x => x.Token);
             order.HasIndex(x => new { x.AgentType, x.CreatedAt }, "ix_agent_order_held").HasFilter("sent_at IS NULL");
+            order
+                .HasIndex(["AgentType", "TurnRank", "Tenant", "FairnessKey", "CreatedAt"], "ix_agent_order_lane")
+                .HasFilter("sent_at IS NULL");
             order.HasIndex(x => x.AgentType, "ix_agent_order_sent").HasFilter("sent_at IS NOT NULL");
         });
         model.Entity<AgentInstanceRecord>(instance =>

@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using MassTransit;
@@ -11,6 +12,9 @@ namespace Coordination.Workers;
 internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, WorkerOptions options, TimeProvider time)
     : IFilter<ConsumeContext>
 {
+    /// <summary>If slots turn over faster than this, storing commands would shorten no wait.</summary>
+    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(50);
+
     public async Task Send(ConsumeContext context, IPipe<ConsumeContext> next)
     {
         if (context.TryGetMessage<CancelStep>(out _))
@@ -20,7 +24,7 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
         }
 
         var isEarly = Arrival.Of(context.ReceiveContext).Early is not null;
-        using var slot = isEarly ? TakeFree() : await WaitAsync(context.CancellationToken);
+        using var slot = isEarly || HoldsLocks(context) ? TakeFree() : await WaitAsync(Patience(context), context.CancellationToken);
         if (slot is null && isEarly)
         {
             // A command that must wait for a slot is delivered after its sender's commit instead.
@@ -40,12 +44,31 @@ internal sealed class SlotFilter(AgentRegistration agent, WorkerStop stop, Worke
     private SlotHold? TakeFree() =>
         !agent.Slots.AreBehind && !stop.Token.IsCancellationRequested && agent.Slots.TryTake() ? new SlotHold(agent.Slots) : null;
 
-    private async Task<SlotHold?> WaitAsync(CancellationToken cancellationToken)
+    /// <summary>The host has stored the claim of such a command, and it goes first. Its message must not wait in line to announce that.</summary>
+    private static bool HoldsLocks(ConsumeContext context) =>
+        (context.TryGetMessage<ExecuteStep>(out var step) && step.Message.FencingToken is not null)
+        || (context.TryGetMessage<CompensateStep>(out var undo) && undo.Message.FencingToken is not null);
+
+    /// <summary>The time in the broker counts. Its queue is first in, first out, so a backlog must move to the claims before its steps can take turns.</summary>
+    private TimeSpan Patience(ConsumeContext context)
+    {
+        if (agent.Slots.AreBehind)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var waited = context.TryGetPayload<Envelope>(out var envelope) ? time.GetUtcNow() - envelope.SentAt : TimeSpan.Zero;
+        var left = options.ClaimWait - waited;
+        var patience = left > ShortestWait ? left : ShortestWait;
+        return patience < options.ClaimWait ? patience : options.ClaimWait;
+    }
+
+    private async Task<SlotHold?> WaitAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stop.Token);
         try
         {
-            if (await agent.Slots.WaitAsync(agent.Slots.AreBehind ? TimeSpan.Zero : options.ClaimWait, time, either.Token))
+            if (await agent.Slots.WaitAsync(patience, time, either.Token))
             {
                 return new SlotHold(agent.Slots);
             }

@@ -70,6 +70,10 @@ internal sealed class StepIntake(
             else if (slot is null)
             {
                 logger.StoredForAnyone(agent.Type, step.StepId, step.RunId);
+                if (!agent.Slots.AreRefilled)
+                {
+                    ends.Wake();
+                }
             }
             else if (slot.TryPassOn())
             {

@@ -40,12 +40,17 @@ internal sealed class ClaimRecovery(
         var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         ends.Woken += () => Volatile.Read(ref woken).TrySetResult();
         var recovering = watched.ToDictionary(agent => agent, _ => Task.CompletedTask);
+        // A recovery that was under way at a wake-up may have looked before it. Its end triggers another poll.
+        var overtaken = new HashSet<AgentRegistration>();
+        var wasWoken = false;
         var failures = 0;
         var wasUnavailable = false;
         string? told = null;
         while (!cancellationToken.IsCancellationRequested)
         {
             var free = watched.Where(agent => recovering[agent].IsCompleted).ToList();
+            overtaken.UnionWith(wasWoken ? watched : []);
+            overtaken.ExceptWith(free);
             try
             {
                 await held.ReleaseAsync(cancellationToken);
@@ -88,11 +93,13 @@ internal sealed class ClaimRecovery(
             }
 
             // Jitter keeps processes from polling together. The interval grows while the database is unavailable.
-            await Task.WhenAny(
+            await Task.WhenAny([
                 Volatile.Read(ref woken).Task,
-                PauseAsync(Backoff.After(failures, options.PollInterval, TimeSpan.MaxValue) * (0.75 + jitter() / 2), cancellationToken)
-            );
-            if (woken.Task.IsCompleted)
+                PauseAsync(Backoff.After(failures, options.PollInterval, TimeSpan.MaxValue) * (0.75 + jitter() / 2), cancellationToken),
+                .. overtaken.Select(agent => recovering[agent]),
+            ]);
+            wasWoken = woken.Task.IsCompleted;
+            if (wasWoken)
             {
                 // A wake-up from here on triggers another poll after the next one.
                 Volatile.Write(ref woken, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -104,6 +111,7 @@ internal sealed class ClaimRecovery(
 
     private async Task RecoverAsync(AgentRegistration agent, CancellationToken cancellationToken)
     {
+        agent.Slots.AreRefilled = true;
         try
         {
             while (await RecoverOnceAsync(agent, cancellationToken)) { }
@@ -115,6 +123,10 @@ internal sealed class ClaimRecovery(
         catch (OperationCanceledException)
         {
             // The process is shutting down.
+        }
+        finally
+        {
+            agent.Slots.AreRefilled = false;
         }
     }
 
@@ -170,13 +182,31 @@ internal sealed class ClaimRecovery(
             var claimed = await claims.TakeOverAsync(agent, most, which, cancellationToken);
             foreach (var claim in await held.InTimeAsync(claimed, cancellationToken))
             {
-                logger.TakenOver(agent.Type, claim.Command.StepId, claim.Command.RunId, claim.Epoch, claim.Crashes);
-                metrics.Recovered(agent.Type);
+                Report(agent, claim);
                 started++;
                 // From here on the attempt releases the slot and, if it is a suspect, the suspects' lock.
                 entered &= !claim.Alone;
                 runner.Start(agent, claim);
             }
+        }
+    }
+
+    private void Report(AgentRegistration agent, StepClaim claim)
+    {
+        var isFirst = claim.Epoch == 1;
+        if (isFirst)
+        {
+            logger.TakenFromBacklog(agent.Type, claim.Command.StepId, claim.Command.RunId);
+        }
+        else
+        {
+            logger.TakenOver(agent.Type, claim.Command.StepId, claim.Command.RunId, claim.Epoch, claim.Crashes);
+        }
+
+        // Every locked step starts as a stored claim, however idle the workers are.
+        if (!isFirst || claim.Command.FencingToken is null)
+        {
+            metrics.Recovered(agent.Type);
         }
     }
 

@@ -261,3 +261,10 @@ FROM coordination.effect_journal j WHERE j.kind = 'outcome' AND j.model IS NOT N
 
 INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
 VALUES ('20261227150100_Spend', '10.0.15');
+
+ALTER TABLE coordination.step_claim ADD COLUMN turn_rank integer NOT NULL DEFAULT 2;
+ALTER TABLE coordination.step_claim ADD COLUMN fairness_key text NOT NULL DEFAULT '';
+CREATE INDEX ix_step_claim_lane ON coordination.step_claim (agent_type, turn_rank, tenant, fairness_key, expires_at) WHERE state <> 'done' AND (owner IS NULL OR turn_rank = 0);
+
+INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
+VALUES ('20261228080200_ClaimLanes', '10.0.15');

@@ -229,3 +229,10 @@ FROM effect_journal j WHERE j.kind = 'outcome' AND j.model IS NOT NULL AND lengt
 
 INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
 VALUES ('20261227150100_Spend', '10.0.15');
+
+ALTER TABLE step_claim ADD COLUMN turn_rank INTEGER NOT NULL DEFAULT 2;
+ALTER TABLE step_claim ADD COLUMN fairness_key TEXT NOT NULL DEFAULT '';
+CREATE INDEX ix_step_claim_lane ON step_claim (agent_type, turn_rank, tenant, fairness_key, expires_at) WHERE state <> 'done' AND (owner IS NULL OR turn_rank = 0);
+
+INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
+VALUES ('20261228080200_ClaimLanes', '10.0.15');

@@ -105,6 +105,9 @@ internal static partial class WorkerLog
     )]
     public static partial void TakenOver(this ILogger logger, string agentType, string stepId, Guid runId, long epoch, int crashes);
 
+    [LoggerMessage(3048, LogLevel.Debug, "Agent {AgentType} takes step {StepId} of run {RunId} from the stored claims")]
+    public static partial void TakenFromBacklog(this ILogger logger, string agentType, string stepId, Guid runId);
+
     [LoggerMessage(3041, LogLevel.Error, "No agent of this process can work: {Fault}. Work resumes automatically once that is fixed")]
     public static partial void CannotWork(this ILogger logger, string fault);
 

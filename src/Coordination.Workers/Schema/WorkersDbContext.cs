@@ -41,6 +41,11 @@ public abstract class WorkersDbContext(DbContextOptions options) : ModuleDbConte
             claim.HasIndex(x => x.RunId, "ix_step_claim_held").HasFilter("held_places IS NOT NULL");
             claim.HasIndex(x => x.Owner, "ix_step_claim_cancelled").HasFilter("state = 'open' AND cancel_requested");
             claim.HasIndex(x => x.ClaimedAt, "ix_step_claim_stopped").HasFilter("state = 'done' AND cancel_requested AND epoch > 0");
+            claim.Property<int>("TurnRank");
+            claim.Property<string>("FairnessKey").IsRequired();
+            claim
+                .HasIndex(["AgentType", "TurnRank", "Tenant", "FairnessKey", "ExpiresAt"], "ix_step_claim_lane")
+                .HasFilter("state <> 'done' AND (owner IS NULL OR turn_rank = 0)");
             claim.Property(x => x.StepId).HasMaxLength(64);
             claim.Property(x => x.AgentType).HasMaxLength(64);
             claim.Property(x => x.State).HasMaxLength(8);

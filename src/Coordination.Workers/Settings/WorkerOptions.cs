@@ -6,7 +6,7 @@ public sealed class WorkerOptions
     /// <summary>How long a lease lasts without renewal. After a crash, other workers take over when it has expired. 1 s to 1 h.</summary>
     public TimeSpan LeaseTtl { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a delivery may wait for a free slot before it is stored as a claim for any worker. 0 to 5 min.</summary>
+    /// <summary>How long a command may wait for a free slot, in the broker and here, before it is stored as a claim for any worker. 0 to 5 min.</summary>
     public TimeSpan ClaimWait { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How often the worker polls for claims that it can take over. 50 ms to 1 min.</summary>

@@ -22,6 +22,9 @@ internal sealed class Slots(int count) : IDisposable
     /// <summary>Whether stored claims are waiting for a slot. New commands then queue behind them instead of waiting in memory.</summary>
     public bool AreBehind { get; set; }
 
+    /// <summary>Whether this process is taking stored claims as slots become free, so that a new one needs no wake-up.</summary>
+    public bool AreRefilled { get; set; }
+
     /// <summary>The slots held by agents that ignore cancellation. Each is released when its agent returns.</summary>
     public int Hanging => Volatile.Read(ref hanging);
 

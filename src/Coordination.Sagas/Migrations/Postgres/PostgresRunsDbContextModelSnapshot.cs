@@ -89,19 +89,37 @@ namespace Coordination.Sagas.Migrations.Postgres
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("created_at");
 
+                    b.Property<string>("FairnessKey")
+                        .IsRequired()
+                        .HasColumnType("text")
+                        .HasColumnName("fairness_key");
+
                     b.Property<DateTimeOffset?>("SentAt")
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("sent_at");
 
+                    b.Property<string>("Tenant")
+                        .IsRequired()
+                        .HasColumnType("text")
+                        .HasColumnName("tenant");
+
                     b.Property<long>("TimeMs")
                         .HasColumnType("bigint")
                         .HasColumnName("time_ms");
+
+                    b.Property<int>("TurnRank")
+                        .HasColumnType("integer")
+                        .HasColumnName("turn_rank");
 
                     b.HasKey("Token")
                         .HasName("pk_agent_order");
 
                     b.HasIndex(new[] { "AgentType", "CreatedAt" }, "ix_agent_order_held")
                         .HasDatabaseName("ix_agent_order_held")
+                        .HasFilter("sent_at IS NULL");
+
+                    b.HasIndex(new[] { "AgentType", "TurnRank", "Tenant", "FairnessKey", "CreatedAt" }, "ix_agent_order_lane")
+                        .HasDatabaseName("ix_agent_order_lane")
                         .HasFilter("sent_at IS NULL");
 
                     b.HasIndex(new[] { "AgentType" }, "ix_agent_order_sent")

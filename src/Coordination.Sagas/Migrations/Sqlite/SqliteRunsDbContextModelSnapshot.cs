@@ -83,19 +83,37 @@ namespace Coordination.Sagas.Migrations.Sqlite
                         .HasColumnType("INTEGER")
                         .HasColumnName("created_at");
 
+                    b.Property<string>("FairnessKey")
+                        .IsRequired()
+                        .HasColumnType("TEXT")
+                        .HasColumnName("fairness_key");
+
                     b.Property<long?>("SentAt")
                         .HasColumnType("INTEGER")
                         .HasColumnName("sent_at");
 
+                    b.Property<string>("Tenant")
+                        .IsRequired()
+                        .HasColumnType("TEXT")
+                        .HasColumnName("tenant");
+
                     b.Property<long>("TimeMs")
                         .HasColumnType("INTEGER")
                         .HasColumnName("time_ms");
+
+                    b.Property<int>("TurnRank")
+                        .HasColumnType("INTEGER")
+                        .HasColumnName("turn_rank");
 
                     b.HasKey("Token")
                         .HasName("pk_agent_order");
 
                     b.HasIndex(new[] { "AgentType", "CreatedAt" }, "ix_agent_order_held")
                         .HasDatabaseName("ix_agent_order_held")
+                        .HasFilter("sent_at IS NULL");
+
+                    b.HasIndex(new[] { "AgentType", "TurnRank", "Tenant", "FairnessKey", "CreatedAt" }, "ix_agent_order_lane")
+                        .HasDatabaseName("ix_agent_order_lane")
                         .HasFilter("sent_at IS NULL");
 
                     b.HasIndex(new[] { "AgentType" }, "ix_agent_order_sent")

@@ -434,6 +434,11 @@ namespace Coordination.Workers.Migrations.Postgres
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("expires_at");
 
+                    b.Property<string>("FairnessKey")
+                        .IsRequired()
+                        .HasColumnType("text")
+                        .HasColumnName("fairness_key");
+
                     b.Property<bool>("Held")
                         .HasColumnType("boolean")
                         .HasColumnName("held");
@@ -480,6 +485,10 @@ namespace Coordination.Workers.Migrations.Postgres
                         .HasColumnType("text")
                         .HasColumnName("tenant");
 
+                    b.Property<int>("TurnRank")
+                        .HasColumnType("integer")
+                        .HasColumnName("turn_rank");
+
                     b.Property<int>("Wakes")
                         .HasColumnType("integer")
                         .HasColumnName("wakes");
@@ -502,6 +511,10 @@ namespace Coordination.Workers.Migrations.Postgres
                     b.HasIndex(new[] { "RunId" }, "ix_step_claim_held")
                         .HasDatabaseName("ix_step_claim_held")
                         .HasFilter("held_places IS NOT NULL");
+
+                    b.HasIndex(new[] { "AgentType", "TurnRank", "Tenant", "FairnessKey", "ExpiresAt" }, "ix_step_claim_lane")
+                        .HasDatabaseName("ix_step_claim_lane")
+                        .HasFilter("state <> 'done' AND (owner IS NULL OR turn_rank = 0)");
 
                     b.HasIndex(new[] { "AgentType" }, "ix_step_claim_needs")
                         .HasDatabaseName("ix_step_claim_needs")

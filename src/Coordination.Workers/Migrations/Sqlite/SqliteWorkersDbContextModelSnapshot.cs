@@ -428,6 +428,11 @@ namespace Coordination.Workers.Migrations.Sqlite
                         .HasColumnType("INTEGER")
                         .HasColumnName("expires_at");
 
+                    b.Property<string>("FairnessKey")
+                        .IsRequired()
+                        .HasColumnType("TEXT")
+                        .HasColumnName("fairness_key");
+
                     b.Property<bool>("Held")
                         .HasColumnType("INTEGER")
                         .HasColumnName("held");
@@ -474,6 +479,10 @@ namespace Coordination.Workers.Migrations.Sqlite
                         .HasColumnType("TEXT")
                         .HasColumnName("tenant");
 
+                    b.Property<int>("TurnRank")
+                        .HasColumnType("INTEGER")
+                        .HasColumnName("turn_rank");
+
                     b.Property<int>("Wakes")
                         .HasColumnType("INTEGER")
                         .HasColumnName("wakes");
@@ -496,6 +505,10 @@ namespace Coordination.Workers.Migrations.Sqlite
                     b.HasIndex(new[] { "RunId" }, "ix_step_claim_held")
                         .HasDatabaseName("ix_step_claim_held")
                         .HasFilter("held_places IS NOT NULL");
+
+                    b.HasIndex(new[] { "AgentType", "TurnRank", "Tenant", "FairnessKey", "ExpiresAt" }, "ix_step_claim_lane")
+                        .HasDatabaseName("ix_step_claim_lane")
+                        .HasFilter("state <> 'done' AND (owner IS NULL OR turn_rank = 0)");
 
                     b.HasIndex(new[] { "AgentType" }, "ix_step_claim_needs")
                         .HasDatabaseName("ix_step_claim_needs")

@@ -1,0 +1,28 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
+
+namespace Coordination.Workers.Migrations.Sqlite;
+
+/// <summary>The lane of a claim. Older workers leave the defaults: normal priority and no fairness key.</summary>
+[DbContext(typeof(SqliteWorkersDbContext))]
+[Migration("20261228080200_ClaimLanes")]
+internal sealed class ClaimLanes : Migration
+{
+    protected override void Up(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            ALTER TABLE step_claim ADD COLUMN turn_rank INTEGER NOT NULL DEFAULT 2;
+            ALTER TABLE step_claim ADD COLUMN fairness_key TEXT NOT NULL DEFAULT '';
+            CREATE INDEX ix_step_claim_lane ON step_claim (agent_type, turn_rank, tenant, fairness_key, expires_at) WHERE state <> 'done' AND (owner IS NULL OR turn_rank = 0);
+            """
+        );
+
+    protected override void Down(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            DROP INDEX ix_step_claim_lane;
+            ALTER TABLE step_claim DROP COLUMN turn_rank;
+            ALTER TABLE step_claim DROP COLUMN fairness_key;
+            """
+        );
+}
