@@ -10,6 +10,11 @@ internal sealed class AddTeamCommand
     private readonly Argument<string> name = TeamArgument.Name();
     private readonly Option<string[]> agents = TeamArgument.Types("--agents", "Comma-separated agent types whose steps the team executes.");
     private readonly Option<string[]> voters = TeamArgument.Types("--voters", "Comma-separated agent types that the team votes as.");
+    private readonly Option<string[]> locks = TeamArgument.List(
+        "--locks",
+        "PREFIXES",
+        "Comma-separated prefixes of the lock and record names that the team may use; * allows every name."
+    );
     private readonly Option<string> tenant = new("--tenant")
     {
         Description = "The tenant that the team works for.",
@@ -37,6 +42,7 @@ internal sealed class AddTeamCommand
             add.name,
             add.agents,
             add.voters,
+            add.locks,
             add.tenant,
             add.people,
             add.anyway,
@@ -106,6 +112,7 @@ internal sealed class AddTeamCommand
             Name = arguments.GetValue(name)!,
             Agents = Keeps(agents) ? before!.Agents : arguments.GetValue(agents)!,
             Voters = Keeps(voters) ? before!.Voters : arguments.GetValue(voters)!,
+            Locks = Keeps(locks) ? before!.Locks : [.. arguments.GetValue(locks)!.Distinct(StringComparer.Ordinal)],
             Tenant = Keeps(tenant) ? before!.Tenant : arguments.GetValue(tenant)!,
             ForPeople = Keeps(people) ? before!.ForPeople : arguments.GetValue(people),
         };

@@ -6,11 +6,13 @@ internal static class TeamArgument
 {
     public static Argument<string> Name() => new("TEAM") { Description = "The team's name: 1 to 40 of a-z 0-9 -." };
 
-    public static Option<string[]> Types(string name, string description) =>
+    public static Option<string[]> Types(string name, string description) => List(name, "TYPES", description);
+
+    public static Option<string[]> List(string name, string helpName, string description) =>
         new(name)
         {
             Description = description,
-            HelpName = "TYPES",
+            HelpName = helpName,
             DefaultValueFactory = _ => [],
             CustomParser = given =>
                 [

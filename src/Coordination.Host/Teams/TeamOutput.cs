@@ -52,6 +52,7 @@ internal static class TeamOutput
             {
                 team.Agents.Count > 0 ? $"agents {string.Join(", ", team.Agents)}" : null,
                 team.Voters.Count > 0 ? $"voters {string.Join(", ", team.Voters)}" : null,
+                team.Locks.Count > 0 ? $"locks {string.Join(", ", team.Locks)}" : null,
                 team.ForPeople ? "for people" : null,
                 $"tenant {team.Tenant}",
             }.OfType<string>()

@@ -18,7 +18,9 @@ internal static class TeamsCommand
 
     private static Command List(Terminal terminal)
     {
-        var command = new Command("list", "List the teams with their agent types and tenants.").WithExamples("coordination teams list");
+        var command = new Command("list", "List the teams with their agent types, lock prefixes and tenants.").WithExamples(
+            "coordination teams list"
+        );
         Invocation.Attach(
             command,
             terminal,
@@ -35,16 +37,18 @@ internal static class TeamsCommand
                         team.Agents,
                         team.Voters,
                         team.ForPeople,
+                        team.Locks,
                     }),
                     _ =>
                     {
-                        var table = Output.Table("team", "agents", "voters", "for people", "tenant", "user and role");
+                        var table = Output.Table("team", "agents", "voters", "locks", "for people", "tenant", "user and role");
                         foreach (var team in teams)
                         {
                             table.AddTextRow(
                                 team.Name,
                                 string.Join(", ", team.Agents),
                                 string.Join(", ", team.Voters),
+                                string.Join(", ", team.Locks),
                                 team.ForPeople ? "yes" : "no",
                                 team.Tenant,
                                 team.Login

@@ -21,6 +21,8 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
             yield return $"'{type}' is not a valid agent type: use 1 to 64 of a-z 0-9 -.";
         if (!Tenant().IsMatch(team.Tenant))
             yield return $"'{team.Tenant}' is not a valid tenant: use 1 to 64 of a-z 0-9 -.";
+        foreach (var prefix in team.Locks.Where(prefix => !LockPrefix().IsMatch(prefix)))
+            yield return $"'{prefix}' is not a valid lock prefix: use 1 to 200 letters, digits and / - _ . : @ # = + ~, as in account/, or * alone for every name.";
         if (team.ForPeople && team.Types.Any())
             yield return "A team for people cannot have agents or voters, because an agent could then answer as a person.";
         foreach (var other in others.Where(other => other.Name != team.Name))
@@ -134,4 +136,8 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
 
     [GeneratedRegex("^[a-z0-9-]{1,64}$", RegexOptions.None, 1000)]
     private static partial Regex Tenant();
+
+    // A prefix is written into SQL, so it has no quotes. account/* and account/{/id} would match nothing that their author means.
+    [GeneratedRegex(@"^(?:\*|[\p{L}\p{N}/_.:@#=+~-]{1,200})\z", RegexOptions.None, 1000)]
+    private static partial Regex LockPrefix();
 }

@@ -14,6 +14,7 @@ internal static class TeamRole
     public static IReadOnlyList<string> Put(Team team, string database, RolePassword? password, bool onlyIfNew = false)
     {
         var role = Quoted(team.Login);
+        var (agents, voters, locks) = (string.Join(',', team.Agents), string.Join(',', team.Voters), string.Join(',', team.Locks));
         return
         [
             LockTimeout,
@@ -30,13 +31,10 @@ internal static class TeamRole
             CreateOrAdopt(team, password, onlyIfNew),
             EndSessions(team.Login, everywhere: false, TeamChange.ShrinksTo(team)),
             $"""
-                INSERT INTO coordination.team (name, tenant, agents, voters, for_people, changed_at)
-                VALUES ('{team.Name}', '{team.Tenant}', '{string.Join(',', team.Agents)}', '{string.Join(
-                    ',',
-                    team.Voters
-                )}', {team.ForPeople}, clock_timestamp())
+                INSERT INTO coordination.team (name, tenant, agents, voters, for_people, locks, changed_at)
+                VALUES ('{team.Name}', '{team.Tenant}', '{agents}', '{voters}', {team.ForPeople}, '{locks}', clock_timestamp())
                 ON CONFLICT (name) DO UPDATE SET tenant = excluded.tenant, agents = excluded.agents, voters = excluded.voters,
-                    for_people = excluded.for_people, changed_at = excluded.changed_at
+                    for_people = excluded.for_people, locks = excluded.locks, changed_at = excluded.changed_at
                 """,
             .. Revoke(team.Login, database),
             $"GRANT CONNECT ON DATABASE {Quoted(database)} TO {role}",
