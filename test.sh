@@ -31,6 +31,7 @@ Broker and database tests run on real servers:
                     ballots     1,000 hosts of ballots killed
                     budgets     100 spenders, 5,000 model calls and killed workers under shared budgets
                     backends    512 steps on a hidden rate limit, and an outage with restarted workers
+                    locks       three minutes of kills and freezes among the holders of locks
                     broker      a broker that is away for ten minutes
                     step        a step of five minutes
                     properties  30,000 random courses of runs and ballots, 3,000 replays of records

@@ -6,13 +6,20 @@ namespace Coordination.Faults.Node;
 /// <summary>What the suite says to a running process, a line at a time. When it says nothing more because it has ended, the process ends too.</summary>
 internal static class Commands
 {
-    public static async Task ListenAsync(Lines lines, RunClient client, Trees.Person person, Budgets.Treasurer treasurer)
+    public static async Task ListenAsync(
+        Lines lines,
+        RunClient client,
+        Trees.Person person,
+        Budgets.Treasurer treasurer,
+        Locks.LockWork locks
+    )
     {
         while (await Console.In.ReadLineAsync() is { } line)
         {
             if (
                 await person.ObeysAsync(line)
                 || await treasurer.TryHandleAsync(line)
+                || await locks.TryHandleAsync(line)
                 || await Backends.BackendWork.TrySubmitAsync(line, client)
             )
             {

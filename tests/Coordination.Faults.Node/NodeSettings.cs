@@ -5,7 +5,7 @@ namespace Coordination.Faults.Node;
 /// <summary>What the fault suite tells a process it starts: as environment, so that nothing of it is in the list of processes.</summary>
 internal sealed record NodeSettings
 {
-    /// <summary>Any of host, worker, orders, feeder, ballots, migrate and audit, joined by commas.</summary>
+    /// <summary>Any of host, worker, orders, feeder, ballots, client, migrate and audit, joined by commas.</summary>
     public required IReadOnlyCollection<string> Roles { get; init; }
     public required string Name { get; init; }
 
@@ -61,6 +61,9 @@ internal sealed record NodeSettings
     /// <summary>A worker's slots in the suites of backends; null outside them.</summary>
     public int? AskerSlots { get; init; }
 
+    /// <summary>Whether this is a process of the lock suites.</summary>
+    public bool UsesLocks { get; init; }
+
     public static NodeSettings Read(string roles) =>
         new()
         {
@@ -83,6 +86,7 @@ internal sealed record NodeSettings
             Lease = TimeSpan.FromSeconds(Number("FAULTS_LEASE_S")),
             Provider = Environment.GetEnvironmentVariable("FAULTS_PROVIDER"),
             AskerSlots = Environment.GetEnvironmentVariable("FAULTS_ASKER_SLOTS") is null ? null : Number("FAULTS_ASKER_SLOTS"),
+            UsesLocks = Environment.GetEnvironmentVariable("FAULTS_LOCKS") is not null,
             DayContract = Environment.GetEnvironmentVariable("FAULTS_DAY"),
             DayPlaces = Environment.GetEnvironmentVariable("FAULTS_DAY") is null ? 0 : Number("FAULTS_DAY_PLACES"),
         };

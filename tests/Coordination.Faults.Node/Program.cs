@@ -6,6 +6,7 @@ using Coordination.Faults.Node.Budgets;
 using Coordination.Faults.Node.Day;
 using Coordination.Faults.Node.Errands;
 using Coordination.Faults.Node.Feeding;
+using Coordination.Faults.Node.Locks;
 using Coordination.Faults.Node.Matrix;
 using Coordination.Faults.Node.Orders;
 using Coordination.Faults.Node.Outside;
@@ -27,9 +28,17 @@ builder.Logging.AddSimpleConsole(console =>
     console.TimestampFormat = "HH:mm:ss.fff ";
 });
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
+
+// Every waiter of a lock waits for the messages that a killed process has left behind.
+var resendAfter = TimeSpan.FromSeconds(settings.UsesLocks ? 2 : 8);
 builder.Services.Configure<OutboxOptions>(outbox =>
 {
-    outbox.Lease = TimeSpan.FromSeconds(8);
+    outbox.Lease = resendAfter;
+    if (settings.UsesLocks)
+    {
+        outbox.PublishTimeout = resendAfter / 2;
+    }
+
     // The short way has an order of its own: what others sent by the broker may still lie in the queue.
     outbox.HandOver = !settings.Roles.Contains("orders");
 });
@@ -39,8 +48,8 @@ builder.Services.AddCoordination(backbone =>
 {
     backbone
         .UseRabbitMq(lines.Broker, rabbit => rabbit.Heartbeat = TimeSpan.FromSeconds(5))
-        .UsePostgres(lines.Database, postgres => postgres.Grace = TimeSpan.FromSeconds(8));
-    if (settings.Sink is not null || settings.Provider is not null || settings.Roles.Contains("ballots"))
+        .UsePostgres(lines.Database, postgres => postgres.Grace = resendAfter);
+    if (settings.Sink is not null || settings.Provider is not null || settings.UsesLocks || settings.Roles.Contains("ballots"))
     {
         // Every message is innocent, and meets more kills than any in the world outside.
         backbone.Guard(guard => guard.MaxRedeliveries = 1_000);
@@ -52,8 +61,10 @@ builder.Services.AddCoordination(backbone =>
         {
             runs.QueueAllowance = TimeSpan.FromSeconds(settings.DayContract is null ? 8 : 1);
             runs.LookAfter = TimeSpan.FromSeconds(10);
+            runs.LockDelay = TimeSpan.FromSeconds(1);
             foreach (
-                var type in settings.AskerSlots is not null ? [Asker.AgentType]
+                var type in settings.UsesLocks ? [Teller.AgentType]
+                : settings.AskerSlots is not null ? [Asker.AgentType]
                 : settings.Provider is not null ? BudgetWork.AgentTypes
                 : settings.DayContract is not null ? DayWork.AgentTypes
                 : settings.Sink is null ? Work.AgentTypes
@@ -78,7 +89,11 @@ builder.Services.AddCoordination(backbone =>
 });
 if (settings.Roles.Contains("worker"))
 {
-    if (settings.AskerSlots is { } slots)
+    if (settings.UsesLocks)
+    {
+        Teller.Add(builder.Services);
+    }
+    else if (settings.AskerSlots is { } slots)
     {
         BackendWork.AddAgent(builder.Services, new Uri(settings.Provider!), slots);
     }
@@ -139,7 +154,7 @@ if (settings.Roles.Contains("worker"))
         workers.ShutdownGrace = TimeSpan.FromSeconds(3);
         workers.CancelGrace = TimeSpan.FromSeconds(1);
         // A lease that a cut line let run out counts as a crash: an innocent attempt meets a few. In the matrix every attempt is innocent, and meets many.
-        workers.MaxCrashes = settings.Sink is null && settings.Provider is null ? 6 : 1_000;
+        workers.MaxCrashes = settings.Sink is null && settings.Provider is null && !settings.UsesLocks ? 6 : 1_000;
     });
 }
 
@@ -147,6 +162,7 @@ builder.Services.AddWorkersSchema();
 builder.Services.AddRunClient();
 builder.Services.AddSingleton<Person>();
 builder.Services.AddSingleton<Treasurer>();
+builder.Services.AddSingleton<LockWork>();
 if (settings.Roles.Contains("feeder"))
 {
     builder.Services.AddSingleton<SubmissionLog>();
@@ -184,7 +200,8 @@ var commands = Task.Run(() =>
         lines,
         host.Services.GetRequiredService<RunClient>(),
         host.Services.GetRequiredService<Person>(),
-        host.Services.GetRequiredService<Treasurer>()
+        host.Services.GetRequiredService<Treasurer>(),
+        host.Services.GetRequiredService<LockWork>()
     )
 );
 await host.StartAsync();

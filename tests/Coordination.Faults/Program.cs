@@ -4,6 +4,7 @@ using Coordination.Faults.Backends;
 using Coordination.Faults.Ballots;
 using Coordination.Faults.Budgets;
 using Coordination.Faults.Day;
+using Coordination.Faults.Locks;
 using Coordination.Faults.Matrix;
 using Coordination.Faults.Trees;
 using Coordination.Faults.Versions;
@@ -50,6 +51,11 @@ const string Usage = """
       Coordination.Faults --outage [--short | --full]
         --short    a pause of 5 s, an outage of 10 s, one restart
         --full     a pause of 10 s, an outage of 45 s, two restarts, under three minutes
+    Runs that compete for locks on two hosts and two workers, which are killed and frozen (LCK-01, LCK-02):
+      Coordination.Faults --locks [--short | --full] [--seed N] [--unlocked]
+        --short     a frozen worker, a killed worker, and a host killed at L1
+        --full      these faults and more, for three minutes
+        --unlocked  a control: the plans name no locks, and the suite must fail
     The matrix or the ballots with an earlier version of the product, which today's replaces in the middle:
         --earlier PROGRAM   Coordination.Faults.Node as that version builds it
     Exit code: 0 no violation, 1 violations or a run that proves nothing, 2 unknown argument.
@@ -80,6 +86,19 @@ if (args is ["--budgets", .. var options])
     if (Array.IndexOf(options, "--seed") is >= 0 and var at)
         settings = settings with { Seed = Number(options[at + 1]) };
     var found = await new BudgetSuite(settings, Tell).RunAsync(CancellationToken.None);
+    Console.WriteLine(found.Summary());
+    return found.Violations.Count == 0 ? 0 : 1;
+}
+
+if (args is ["--locks", .. var choices])
+{
+    var settings = (choices.Contains("--full") ? LockSettings.Full : LockSettings.Short) with
+    {
+        HasLocks = !choices.Contains("--unlocked"),
+    };
+    if (Array.IndexOf(choices, "--seed") is >= 0 and var at)
+        settings = settings with { Seed = Number(choices[at + 1]) };
+    var found = await new LockSuite(settings, Tell).RunAsync(CancellationToken.None);
     Console.WriteLine(found.Summary());
     return found.Violations.Count == 0 ? 0 : 1;
 }

@@ -59,6 +59,15 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With("COORDINATION_FAULTS", "long"),
         },
+        new(
+            "locks",
+            "three minutes of kills and freezes among the holders of locks",
+            Faults,
+            ["-class", "*.Locks_of_killed_and_frozen_processes"]
+        )
+        {
+            Environment = With("COORDINATION_FAULTS", "long"),
+        },
         new("broker", "a broker that is away for ten minutes", EndToEnd, ["-class", "*.A_broker_that_is_away"])
         {
             Environment = With("COORDINATION_FAULTS_BROKER_DOWN_SECONDS", "600"),
