@@ -69,6 +69,8 @@ internal sealed class LiveTopics
         "stops",
         "spend",
         "backends",
+        "locks",
+        "records",
     ];
     private static readonly string[] Single = ["run:", "ballot:", "operation:"];
     private readonly HashSet<string> heard;

@@ -15,7 +15,21 @@ internal sealed class LiveProbes(Reads reads)
 
     /// <summary>Topics with a probe.</summary>
     public static IReadOnlyList<string> Topics { get; } =
-    ["ballots", "dead-letters", "effects", "timers", "operations", "agents", "figures", "flow", "stops", "spend", "backends"];
+    [
+        "ballots",
+        "dead-letters",
+        "effects",
+        "timers",
+        "operations",
+        "agents",
+        "figures",
+        "flow",
+        "stops",
+        "spend",
+        "backends",
+        "locks",
+        "records",
+    ];
 
     public Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
         topic switch
@@ -58,6 +72,12 @@ internal sealed class LiveProbes(Reads reads)
             ),
             // Workers write twice a second, and breakers, pauses and rates also expire without a write.
             "backends" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
+            "locks" => ProbeAsync(
+                $"SELECT count(*), max(asked_at), max(granted_at), count(granted_at), count(closed_until), count(released_by) FROM {T("lock_request")}",
+                cancellationToken
+            ),
+            // No index finds the newest first version, and a page of records is cheaper than a probe without one.
+            "records" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
             _ => Task.FromResult(""),
         };
 

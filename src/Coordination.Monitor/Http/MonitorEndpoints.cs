@@ -39,6 +39,8 @@ public static class MonitorEndpoints
         api.MapLetter();
         api.MapAgent();
         api.MapBackend();
+        api.MapLock();
+        api.MapRecord();
         api.MapFigure();
         api.MapSpend();
         api.MapFlow();

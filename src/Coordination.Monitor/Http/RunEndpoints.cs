@@ -135,6 +135,10 @@ internal static class RunEndpoints
                     : throw Refusal.NotFound($"The run had not opened ballot {ballot} by then.");
             }
         );
+        run.MapGet(
+            "/locks",
+            async (Guid id, LockReads locks, CancellationToken stop) => Answer.Of(new LockWaitList(await locks.WaitsAsync(id, stop)))
+        );
         run.MapGet("/payloads", PayloadsAsync).Requires(MonitorRole.PayloadReader);
         run.MapGet(
             "/steps/{step}/calls",
@@ -234,6 +238,9 @@ internal static class RunEndpoints
             Children = await tree.ChildrenAsync(file.Run.RunId, file.Moment, stop),
             Undo = told.Undo is { } undo ? new RunCancel(undo.By, undo.Note, undo.At) : null,
             HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
+            Priority = file.Run.Priority,
+            FairnessKey = file.Run.FairnessKey,
+            Locks = file.Run.Locks,
         };
     }
 

@@ -17,6 +17,9 @@ internal static class OperationsRegistration
         services.TryAddSingleton<Reads>();
         services.TryAddSingleton<RunListReads>();
         services.TryAddSingleton<GroupReads>();
+        services.AddSingleton<LockReads>();
+        services.AddSingleton<RecordReads>();
+        services.AddSingleton<LockDesk>();
         services.AddSingleton<AnswerClaims>();
         services.AddSingleton<OperationStore>();
         services.TryAddSingleton<TenantReads>();

@@ -27,6 +27,9 @@ internal sealed record Situation
     public IReadOnlyList<DeafReceiver> Deaf { get; init; } = [];
     public IReadOnlyList<SpendAlert> SpendAlerts { get; init; } = [];
     public IReadOnlyList<BackendView> Backends { get; init; } = [];
+
+    /// <summary>Locks with a wait longer than <see cref="LockAttention.After"/>.</summary>
+    public IReadOnlyList<LockView> Locks { get; init; } = [];
 }
 
 /// <summary>An agent type that submissions name and nobody has announced.</summary>
@@ -65,6 +68,7 @@ internal static class AttentionList
                 ),
                 .. Some([.. now.SpendAlerts.Where(alert => alert.Hold is null).Select(Of)], "/spend", "spend alert", "spend alerts"),
                 .. Some(BreakerAttention.Of(now.Backends), BreakerAttention.Page, "circuit breaker is open", "circuit breakers are open"),
+                .. Some([.. now.Locks.Select(LockAttention.Of)], LockAttention.Page, "lock has a long wait", "locks have long waits"),
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),

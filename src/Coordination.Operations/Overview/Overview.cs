@@ -98,6 +98,9 @@ internal static class AttentionKind
     /// <summary>A backend's circuit breaker is open.</summary>
     public const string Breaker = "breaker";
 
+    /// <summary>A request has waited long for a lock.</summary>
+    public const string Lock = "lock";
+
     /// <summary>A budget holds steps.</summary>
     public const string Budget = "budget";
 

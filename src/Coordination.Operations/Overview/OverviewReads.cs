@@ -23,6 +23,7 @@ internal sealed class OverviewReads
     private readonly NoticeStore notices;
     private readonly SpendReads spend;
     private readonly BackendReads backends;
+    private readonly LockReads locks;
     private readonly TimeProvider time;
     private readonly Shared<(Situation Situation, IReadOnlyList<Attention> Attention, NavCounts Nav)> situation;
     private readonly Shared<Overview> shared;
@@ -39,6 +40,7 @@ internal sealed class OverviewReads
         NoticeStore notices,
         SpendReads spend,
         BackendReads backends,
+        LockReads locks,
         TimeProvider time
     )
     {
@@ -55,8 +57,9 @@ internal sealed class OverviewReads
             this.notices,
             this.spend,
             this.backends,
+            this.locks,
             this.time
-        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, time);
+        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
@@ -111,6 +114,7 @@ internal sealed class OverviewReads
             Deaf = await notices.DeafAsync(cancellationToken),
             SpendAlerts = await spend.AlertsAsync(cancellationToken),
             Backends = await backends.ActiveAsync(cancellationToken),
+            Locks = await locks.OverdueAsync(at - LockAttention.After, cancellationToken),
         };
         var attention = AttentionList.Of(now);
         return (now, attention, AttentionList.Counts(now, attention));

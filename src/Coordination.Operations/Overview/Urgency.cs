@@ -27,6 +27,7 @@ internal static class Urgency
         AttentionKind.Budget,
         AttentionKind.Ballot,
         AttentionKind.Question,
+        AttentionKind.Lock,
         AttentionKind.Spend,
         AttentionKind.DeadLetters,
         AttentionKind.FailedRuns,

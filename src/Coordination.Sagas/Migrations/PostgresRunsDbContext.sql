@@ -358,15 +358,25 @@ CREATE TABLE coordination.shared_record (
     tenant text NOT NULL, name text COLLATE "C" NOT NULL, version bigint NOT NULL, value text NOT NULL, run_id uuid, step_id text, written_by text NOT NULL,
     written_at timestamptz NOT NULL, replaced_at timestamptz, PRIMARY KEY (tenant, name, version));
 CREATE INDEX ix_shared_record_replaced ON coordination.shared_record (replaced_at) WHERE replaced_at IS NOT NULL;
+CREATE INDEX ix_shared_record_current ON coordination.shared_record (tenant, name) WHERE replaced_at IS NULL;
 
 CREATE VIEW coordination.coord_v1_locks AS
 SELECT tenant, name, run_id, NULLIF(step_id, '') AS step_id, undo AS compensating, agent_type,
        CASE WHEN closed_until IS NOT NULL THEN 'closed' WHEN granted_at IS NULL THEN 'waiting' WHEN path = scope THEN 'inherited' ELSE 'held' END AS state,
-       scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by
+       scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by, scope, path
 FROM coordination.lock_request;
 
 CREATE VIEW coordination.coord_v1_records AS
 SELECT tenant, name, version, value, run_id, step_id, written_by, written_at, replaced_at FROM coordination.shared_record;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_runs AS
+SELECT r.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, NULL::uuid AS joined_run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks
+FROM coordination.run r
+UNION ALL
+SELECT j.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, r.run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks
+FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id;
 
 -- Draws first and checks second, so that whoever replaces the caller afterwards draws a higher token. Returns null if the caller was replaced already.
 CREATE FUNCTION coordination.fencing_token(of_claim uuid, of_epoch bigint) RETURNS bigint

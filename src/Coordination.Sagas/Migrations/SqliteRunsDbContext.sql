@@ -288,15 +288,26 @@ CREATE TABLE shared_record (
     tenant TEXT NOT NULL, name TEXT NOT NULL, version INTEGER NOT NULL, value TEXT NOT NULL, run_id TEXT, step_id TEXT, written_by TEXT NOT NULL,
     written_at INTEGER NOT NULL, replaced_at INTEGER, PRIMARY KEY (tenant, name, version));
 CREATE INDEX ix_shared_record_replaced ON shared_record (replaced_at) WHERE replaced_at IS NOT NULL;
+CREATE INDEX ix_shared_record_current ON shared_record (tenant, name) WHERE replaced_at IS NULL;
 
 CREATE VIEW coord_v1_locks AS
 SELECT tenant, name, run_id, NULLIF(step_id, '') AS step_id, undo AS compensating, agent_type,
        CASE WHEN closed_until IS NOT NULL THEN 'closed' WHEN granted_at IS NULL THEN 'waiting' WHEN path = scope THEN 'inherited' ELSE 'held' END AS state,
-       scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by
+       scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by, scope, path
 FROM lock_request;
 
 CREATE VIEW coord_v1_records AS
 SELECT tenant, name, version, value, run_id, step_id, written_by, written_at, replaced_at FROM shared_record;
+
+DROP VIEW coord_v1_runs;
+CREATE VIEW coord_v1_runs AS
+SELECT r.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, NULL AS joined_run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, r.plan -> 'locks' AS locks
+FROM run r
+UNION ALL
+SELECT j.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, r.run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, r.plan -> 'locks' AS locks
+FROM run_join j JOIN run r ON r.run_id = j.joined_run_id;
 
 INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
 VALUES ('20261228080100_Locks', '10.0.15');

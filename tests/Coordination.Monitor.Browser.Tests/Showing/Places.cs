@@ -44,6 +44,8 @@ internal static class Places
         new("agents", _ => "/agents", "Agents", "researcher"),
         new("an agent", _ => "/agents/coder", "coder", "Workers"),
         new("backends", _ => "/backends", "Models and providers", "rates of the last minute or two"),
+        new("locks", _ => "/locks", "Locks", "Nothing holds or waits for a lock"),
+        new("records", _ => "/records", "Shared records", "No shared record exists yet"),
         new("spend", _ => "/spend", "Spend", "critic"),
         new("flow", _ => "/flow", "Queues", "Outbox"),
         new("operations", _ => "/operations", "Operations", "superseded by the new import"),

@@ -21,6 +21,8 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/dead-letters/all",
         "/agents",
         "/backends",
+        "/locks",
+        "/records",
         "/spend",
         "/flow",
         "/operations",

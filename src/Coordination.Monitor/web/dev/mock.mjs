@@ -482,6 +482,7 @@ const gets = [
   [/^\/agents\/([^/]+)\/left$/, (_, type) => leftSteps(type)],
   [/^\/figures$/, figures],
   [/^\/figures\/agents$/, agentFigures],
+  [/^\/(locks|records)$/, () => page([])],
   [/^\/backends$/, () => page(backends())],
   [/^\/spend$/, spend],
   [/^\/budgets$/, budgets],

@@ -78,7 +78,10 @@ internal static class RunCompare
         + string.Join(
             '|',
             entry
-                .Detail.Where(detail => detail.Key is not ("incident" or "delayMs" or "ballot" or "waitedMs" or "workedMs"))
+                .Detail.Where(detail =>
+                    detail.Key
+                        is not ("incident" or "delayMs" or "ballot" or "waitedMs" or "workedMs" or "lockWaitMs" or "heldMs" or "version")
+                )
                 .OrderBy(detail => detail.Key, StringComparer.Ordinal)
                 .Select(detail => $"{detail.Key}={detail.Value}")
         );

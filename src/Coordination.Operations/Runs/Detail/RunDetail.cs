@@ -39,6 +39,15 @@ public sealed record RunDetail(
 
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }
+
+    /// <summary><c>low</c>, <c>normal</c> or <c>high</c>: its own or its parent's.</summary>
+    public string? Priority { get; init; }
+
+    /// <summary>Its own fairness key or its parent's.</summary>
+    public string? FairnessKey { get; init; }
+
+    /// <summary>The locks that the plan names for the whole run.</summary>
+    public IReadOnlyList<string>? Locks { get; init; }
 }
 
 /// <summary>The step that asked for a run, with the name and the status of its own run. Call: the name it gave the run; null: it does not wait for it.</summary>
@@ -116,6 +125,12 @@ public sealed record StepView(
 
     /// <summary>How long its finished suspensions lasted; null if it had none.</summary>
     public long? SuspendedMs { get; init; }
+
+    /// <summary>Its locks as the plan names them, with their placeholders.</summary>
+    public IReadOnlyList<string>? Locks { get; init; }
+
+    /// <summary>Its shared records as the plan names them.</summary>
+    public IReadOnlyList<string>? Records { get; init; }
 }
 
 /// <summary>A page of the history. Next: the entry it ended with, null at the end.</summary>

@@ -14,7 +14,11 @@ internal sealed record PlanStepRow(
     IReadOnlyList<string>? Electorate,
     string? Policy,
     bool AsksSeveral
-) : IPlannedStep;
+) : IPlannedStep
+{
+    public IReadOnlyList<string> Locks { get; init; } = [];
+    public IReadOnlyList<string> Records { get; init; } = [];
+}
 
 /// <summary>A step as its run's row has it. TakenAt: when a worker began with the attempt in hand; null: none is known to have.</summary>
 internal sealed record StepRow(
@@ -54,7 +58,12 @@ internal sealed record RunRow(
     string? FailedStep,
     IReadOnlyList<string> Compensated,
     Guid TransactionId
-);
+)
+{
+    public string? Priority { get; init; }
+    public string? FairnessKey { get; init; }
+    public IReadOnlyList<string> Locks { get; init; } = [];
+}
 
 /// <summary>Everything a run's page is made from.</summary>
 /// <remarks>Joined: the submission that was asked for, where it joined this run.</remarks>
@@ -95,6 +104,8 @@ internal sealed record RunFile(
                 : late;
         }
     }
+
+    public bool UsesLocks => Run.Locks.Count > 0 || Plan.Any(step => step.Locks.Count + step.Records.Count > 0);
 
     public int LastSeq => History.Count == 0 ? 0 : History[^1].Seq;
 

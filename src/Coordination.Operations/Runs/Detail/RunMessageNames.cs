@@ -9,11 +9,9 @@ namespace Coordination.Operations;
 internal static class RunMessageNames
 {
     private const string Timer = "run.timer-due.v1";
-    private static readonly Dictionary<string, string> ByType = ContractCatalog.All.ToDictionary(
-        contract => contract.Type.Name,
-        contract => contract.Id,
-        StringComparer.Ordinal
-    );
+    private static readonly Dictionary<string, string> ByType = ContractCatalog
+        .All.DistinctBy(contract => contract.Type)
+        .ToDictionary(contract => contract.Type.Name, contract => contract.Id, StringComparer.Ordinal);
 
     /// <summary>The contract of the message that made an entry happen; the entry is the first one of the message.</summary>
     public static string Of(RunEvent entry) =>

@@ -47,7 +47,7 @@ internal static class RunMessages
         {
             var first = message.First();
             if (Arrived(first, run, agents, file.Run.Requester) is { } arrived)
-                arrows.Add(arrived);
+                arrows.Add(file.UsesLocks && arrived.Contract == "run.submit.v1" ? arrived with { Contract = "run.submit.v2" } : arrived);
             foreach (var entry in message)
             {
                 arrows.AddRange(Sent(file, entry, run, agents, orders));

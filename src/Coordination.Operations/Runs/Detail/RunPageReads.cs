@@ -25,7 +25,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         var found = await reads.QueryAsync(
             new Statement(
                 "SELECT run_id, tenant, name, status, reason, requester, business_scope, accepted_at, deadline_at, ended_at, failed_step, compensated, "
-                    + $"transaction_id, joined_run_id FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run",
+                    + $"transaction_id, joined_run_id, priority, fairness_key, locks FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run",
                 ("run", asked, ColumnKind.Uuid)
             ),
             row =>
@@ -44,7 +44,12 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
                         row.Text(10),
                         row.Texts(11),
                         sql.ReadGuid(row, 12)
-                    ),
+                    )
+                    {
+                        Priority = row.GetString(14),
+                        FairnessKey = row.Text(15),
+                        Locks = row.Texts(16),
+                    },
                     Joined: row.IsDBNull(13) ? (Guid?)null : asked
                 ),
             cancellationToken
@@ -316,7 +321,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     private Task<IReadOnlyList<PlanStepRow>> PlanAsync(StatementParameter id, CancellationToken cancellationToken) =>
         reads.QueryAsync(
             new Statement(
-                "SELECT position, step_id, agent_type, depends_on, pivot, optional, undone_by, electorate, policy, agents "
+                "SELECT position, step_id, agent_type, depends_on, pivot, optional, undone_by, electorate, policy, agents, locks, records "
                     + $"FROM {sql.Table("coord_v1_plan_steps")} WHERE run_id = @run ORDER BY position",
                 id
             ),
@@ -331,7 +336,11 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
                 row.IsDBNull(7) ? null : row.Texts(7),
                 row.Text(8),
                 !row.IsDBNull(7) || !row.IsDBNull(9)
-            ),
+            )
+            {
+                Locks = row.Texts(10),
+                Records = row.Texts(11),
+            },
             cancellationToken
         );
 

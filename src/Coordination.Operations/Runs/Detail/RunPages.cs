@@ -56,6 +56,8 @@ internal static class RunPages
                     WaitedMs = row.WaitedMs,
                     WorkedMs = row.WorkedMs,
                     SuspendedMs = history.SuspendedMs,
+                    Locks = plan.Locks,
+                    Records = plan.Records,
                 };
             }),
         ];
@@ -100,7 +102,7 @@ internal static class RunPages
     /// <summary>The run as it was then, as far as its history says it.</summary>
     public static RunSummary Then(RunSummary run, RunAt then, RunFile file, (long Input, long Output, Workers.Spend Cost) spent)
     {
-        var current = WaitKinds.Current(then.Steps, step => step.Status);
+        var current = WaitKinds.Current(then.Steps, step => step.Status, step => step.Wait?.Reason);
         return run with
         {
             Status = then.Status,

@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
@@ -47,12 +48,14 @@ internal static class RunStory
     /// <summary>What a step waits for, for the middle of a sentence.</summary>
     private static string Waiting(RunAt run, IReadOnlyList<BallotSummary>? ballots, IReadOnlyList<StepRow>? rows)
     {
-        var waiting = run.Steps.Where(step => StepWords.IsUnderWay(step.Status)).ToList();
+        var waiting = run.Steps.Where(step => WaitKinds.IsActive(step.Status, step.Wait?.Reason)).ToList();
         if (waiting.Count == 0)
             return "";
         var step = waiting[0];
         var what = step.Status switch
         {
+            _ when WaitKinds.IsLock(step.Status, step.Wait?.Reason) =>
+                $"{(step.Status == StepWords.Pending ? "" : "the compensation of ")}'{step.StepId}' waits for {step.WaitingOn}",
             StepWords.Dispatched
             or StepWords.Compensating when rows?.FirstOrDefault(row => row.StepId == step.StepId) is { WaitReason: not null } row =>
                 $"'{step.StepId}' waits for {row.WaitingOn}",
@@ -73,6 +76,8 @@ internal static class RunStory
         {
             ({ } step, _) when Decided(run[step], ballots) is { } decided => $" at '{step}': {decided}",
             ({ } step, { } reason) => $" at '{step}': {reason}",
+            (null, ReasonCode.LockTimeout) =>
+                $": {ReasonCode.LockTimeout}, because the hold limit of its locks passed or an operator released them",
             (null, { } reason) => $": {reason}",
             _ => "",
         };

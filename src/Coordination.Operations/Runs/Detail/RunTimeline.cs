@@ -180,6 +180,16 @@ internal static class RunTimeline
                     Close(entry, "done");
                     Open(entry, "work");
                     break;
+                // A wait for locks comes before an attempt, which has its own entry.
+                case HistoryEvents.StepSuspended when entry.Detail.TryGetValue("status", out var status):
+                    Close(entry, "done");
+                    Open(entry, "suspended", entry.Detail.GetValueOrDefault("for"));
+                    bars[^1] = bars[^1] with { Reason = reason, Undo = status == StepWords.CompensationWait, Attempt = null };
+                    break;
+                case HistoryEvents.StepResumed
+                    when bars is [.., { Kind: "suspended", To: null, Attempt: null, Reason: Contracts.V1.WaitReason.Lock }]:
+                    Close(entry, "done");
+                    break;
                 case HistoryEvents.StepSuspended:
                     Close(entry, "done");
                     Open(entry, "suspended", entry.Detail.GetValueOrDefault("for"));
@@ -201,7 +211,7 @@ internal static class RunTimeline
                 case HistoryEvents.StepFailed:
                     Close(entry, "failed", reason);
                     break;
-                case HistoryEvents.StepStopped:
+                case HistoryEvents.StepStopped or HistoryEvents.StepSkipped:
                     Close(entry, "stopped", reason);
                     break;
                 case HistoryEvents.QuestionAsked:

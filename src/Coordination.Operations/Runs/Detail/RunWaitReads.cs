@@ -39,16 +39,18 @@ internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads ti
         [
             .. file
                 .Steps.Where(step => WaitKinds.Of(step.Status, step.WaitReason) is not null)
-                .OrderBy(step => step.Status == StepWords.Pending)
+                .OrderBy(IsBehindOthers)
                 .Select(step => new RunWait(
                     step.StepId,
                     WaitKinds.Of(step.Status, step.WaitReason)!,
-                    step.Status == StepWords.Pending ? Earlier(file, step.StepId) : step.WaitingOn ?? "",
+                    IsBehindOthers(step) ? Earlier(file, step.StepId) : step.WaitingOn ?? "",
                     Since(file, step),
                     step.WaitEndsAt,
                     verdict.Why.GetValueOrDefault(step.StepId)
                 )),
         ];
+
+    private static bool IsBehindOthers(StepRow step) => WaitKinds.Of(step.Status, step.WaitReason) == WaitKinds.EarlierSteps;
 
     private static string Earlier(RunFile file, string stepId)
     {
@@ -61,5 +63,5 @@ internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads ti
     }
 
     private static DateTimeOffset? Since(RunFile file, StepRow step) =>
-        step.Status == StepWords.Pending ? file.Run.AcceptedAt : file.History.LastOrDefault(entry => entry.StepId == step.StepId)?.At;
+        IsBehindOthers(step) ? file.Run.AcceptedAt : file.History.LastOrDefault(entry => entry.StepId == step.StepId)?.At;
 }

@@ -14,7 +14,7 @@ internal static class RunProjection
     /// <param name="asksPeople">Its ballot was handed to people: who waits for them does not wait for votes.</param>
     public static RunSummary Of(RunSource run, RunSums sums, string? stuck, long version, bool asksPeople)
     {
-        var current = WaitKinds.Current(run.Steps, step => step.Status);
+        var current = WaitKinds.Current(run.Steps, step => step.Status, step => step.Wait?.Reason);
         var failed = run.FailedStep is { } id ? run.Steps.FirstOrDefault(step => step.Id == id) : null;
         return new RunSummary(
             RunId: run.RunId,

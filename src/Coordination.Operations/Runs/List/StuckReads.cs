@@ -78,6 +78,7 @@ internal sealed class StuckReads(IQueries queries)
                 Steps =
                 [
                     .. steps[run.RunId]
+                        .Where(step => !run.Steps.Any(one => one.Id == step.StepId && WaitsForLocks(one)))
                         .Select(step => new StuckStep(
                             step.StepId,
                             step.Status,
@@ -91,6 +92,7 @@ internal sealed class StuckReads(IQueries queries)
                         )),
                 ],
                 WaitsForCalled = timers.ContainsKey(LookAfterCalled(run.RunId)),
+                WaitsForLocks = run.Steps.Any(WaitsForLocks),
                 Unsent = [.. unsent[run.RunId]],
                 Parked = [.. parked[run.RunId]],
             }),
@@ -202,6 +204,8 @@ internal sealed class StuckReads(IQueries queries)
         }
         return none;
     }
+
+    private static bool WaitsForLocks(SourceStep step) => WaitKinds.IsLock(step.Status, step.Wait?.Reason);
 
     private static string Agent(Row step) => StepWords.IsUndone(step.Status) ? step.UndoneBy ?? step.AgentType : step.AgentType;
 

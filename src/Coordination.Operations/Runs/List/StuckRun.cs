@@ -25,7 +25,7 @@ internal static class StuckRun
     {
         var found = facts.Steps.ToDictionary(step => step.StepId, step => Obstacle(facts, step), StringComparer.Ordinal);
         var why = found.ToDictionary(pair => pair.Key, pair => pair.Value?.Words, StringComparer.Ordinal);
-        if (facts.Now - facts.LastProgressAt < Quiet)
+        if (facts.Now - facts.LastProgressAt < Quiet || facts.WaitsForLocks)
             return new StuckVerdict(null, why);
         if (facts.Steps.Count == 0)
             return new StuckVerdict(

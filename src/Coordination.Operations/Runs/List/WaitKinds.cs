@@ -1,3 +1,4 @@
+using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
@@ -13,18 +14,26 @@ internal static class WaitKinds
     public const string EarlierSteps = "earlier-steps";
 
     /// <summary>Picks the step that a run is listed by. One that may need a person goes first, so that a step beside it does not hide the wait.</summary>
-    public static T? Current<T>(IEnumerable<T> steps, Func<T, string> status)
+    public static T? Current<T>(IEnumerable<T> steps, Func<T, string> status, Func<T, string?> reason)
         where T : class =>
         steps
-            .Where(step => StepWords.IsUnderWay(status(step)))
+            .Where(step => IsActive(status(step), reason(step)))
             .MinBy(step =>
                 status(step) switch
                 {
                     StepWords.InputWait => 0,
                     StepWords.BallotWait => 1,
-                    _ => 2,
+                    _ when IsLock(status(step), reason(step)) => 2,
+                    _ => 3,
                 }
             );
+
+    /// <summary>Whether a step or its compensation waits for its own locks or those of its run.</summary>
+    public static bool IsLock(string status, string? reason) =>
+        status is StepWords.Pending or StepWords.CompensationWait && reason == WaitReason.Lock;
+
+    /// <summary>Whether a step is under way, or would be if it had its locks.</summary>
+    public static bool IsActive(string status, string? reason) => StepWords.IsUnderWay(status) || IsLock(status, reason);
 
     /// <summary>The reason in <c>coord_v1_waits</c> of a step that is due and has no worker yet.</summary>
     public const string Queued = "queued";
@@ -34,6 +43,7 @@ internal static class WaitKinds
         status switch
         {
             StepWords.Dispatched or StepWords.Compensating when reason is not (null or Queued) => reason,
+            _ when IsLock(status, reason) => WaitReason.Lock,
             StepWords.Pending => EarlierSteps,
             StepWords.Dispatched => Worker,
             StepWords.RetryWait => Retry,

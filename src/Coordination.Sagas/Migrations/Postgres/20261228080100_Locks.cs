@@ -9,6 +9,8 @@ namespace Coordination.Sagas.Migrations.Postgres;
 [Migration("20261228080100_Locks")]
 internal sealed class Locks : Migration
 {
+    private const string NewRunColumns = ", COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks";
+
     protected override void Up(MigrationBuilder migrationBuilder) {
         migrationBuilder.Sql(
             """
@@ -20,7 +22,7 @@ internal sealed class Locks : Migration
             """, suppressTransaction: true
         );
         migrationBuilder.Sql(
-            """
+            $"""
             -- A transaction inserts a name to serialize its changes with those of others, and deletes it before it commits.
             CREATE TABLE coordination.lock_name (tenant text NOT NULL, name text NOT NULL, PRIMARY KEY (tenant, name));
 
@@ -38,15 +40,18 @@ internal sealed class Locks : Migration
                 tenant text NOT NULL, name text COLLATE "C" NOT NULL, version bigint NOT NULL, value text NOT NULL, run_id uuid, step_id text, written_by text NOT NULL,
                 written_at timestamptz NOT NULL, replaced_at timestamptz, PRIMARY KEY (tenant, name, version));
             CREATE INDEX ix_shared_record_replaced ON coordination.shared_record (replaced_at) WHERE replaced_at IS NOT NULL;
+            CREATE INDEX ix_shared_record_current ON coordination.shared_record (tenant, name) WHERE replaced_at IS NULL;
 
             CREATE VIEW coordination.coord_v1_locks AS
             SELECT tenant, name, run_id, NULLIF(step_id, '') AS step_id, undo AS compensating, agent_type,
                    CASE WHEN closed_until IS NOT NULL THEN 'closed' WHEN granted_at IS NULL THEN 'waiting' WHEN path = scope THEN 'inherited' ELSE 'held' END AS state,
-                   scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by
+                   scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by, scope, path
             FROM coordination.lock_request;
 
             CREATE VIEW coordination.coord_v1_records AS
             SELECT tenant, name, version, value, run_id, step_id, written_by, written_at, replaced_at FROM coordination.shared_record;
+
+            {RunsView(NewRunColumns)}
 
             -- Draws first and checks second, so that whoever replaces the caller afterwards draws a higher token. Returns null if the caller was replaced already.
             CREATE FUNCTION coordination.fencing_token(of_claim uuid, of_epoch bigint) RETURNS bigint
@@ -111,7 +116,9 @@ internal sealed class Locks : Migration
 
     protected override void Down(MigrationBuilder migrationBuilder) =>
         migrationBuilder.Sql(
-            """
+            $"""
+            DROP VIEW coordination.coord_v1_runs;
+            {RunsView("")}
             DROP FUNCTION coordination.record_put, coordination.record_read, coordination.record_check, coordination.fencing_token;
             DROP VIEW coordination.coord_v1_records, coordination.coord_v1_locks;
             DROP TABLE coordination.shared_record, coordination.lock_request, coordination.lock_name;
@@ -119,4 +126,16 @@ internal sealed class Locks : Migration
             ALTER TABLE coordination.run DROP COLUMN locks, DROP COLUMN lock_version, DROP COLUMN priority, DROP COLUMN fairness_key;
             """
         );
+
+    private static string RunsView(string more) =>
+        $"""
+        CREATE OR REPLACE VIEW coordination.coord_v1_runs AS
+        SELECT r.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+               r.failed_step, r.compensated, r.outputs, r.transaction_id, NULL::uuid AS joined_run_id, r.not_compensated{more}
+        FROM coordination.run r
+        UNION ALL
+        SELECT j.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+               r.failed_step, r.compensated, r.outputs, r.transaction_id, r.run_id, r.not_compensated{more}
+        FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id;
+        """;
 }

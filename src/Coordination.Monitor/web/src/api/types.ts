@@ -75,6 +75,7 @@ export type AttentionKind =
   | 'budget'
   | 'spend'
   | 'breaker'
+  | 'lock'
 export interface Attention {
   kind: AttentionKind
   severity: 'bad' | 'warn' | 'vote'
@@ -107,7 +108,7 @@ export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earl
  * A suspended step keeps the status `dispatched` or `compensating`. A worker writes the text of what it waits for.
  * A newer server may send other reasons.
  */
-export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend'
+export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock'
 
 // GET /decisions   what waits for a person's word, the most urgent first
 export interface OpenDecisions {
@@ -264,6 +265,9 @@ export interface RunDetail {
   /** Runs that its steps have asked for. */ children?: ChildrenView | null
   /** Who had it undone after its end, and why; null where nobody did. */ undo?: RunCancel | null
   /** The budgets that hold it or one of its child runs. */ heldBy?: string[] | null
+  priority?: string | null
+  fairnessKey?: string | null
+  /** The locks that the plan names for the whole run. */ locks?: string[] | null
 }
 export interface ParentView {
   runId: Guid
@@ -311,6 +315,8 @@ export type StepStatus =
   | 'compensated'
   | 'compensation-failed'
 export interface StepView {
+  /** As the plan names them, with their placeholders. */ locks?: string[] | null
+  records?: string[] | null
   position: number
   stepId: string
   agentType: string
@@ -1169,4 +1175,58 @@ export interface BackendView {
 }
 export interface BackendList {
   rows: BackendView[]
+}
+
+/** One name of a request for locks. */
+export interface LockRequest {
+  runId: Guid
+  /** Null for a lock of the whole run. */ stepId: string | null
+  compensating: boolean
+  agentType: string | null
+  state: 'waiting' | 'held' | 'inherited' | 'closed'
+  nested: boolean
+  /** The time of the grant, or of the request while it waits. */ since: Time
+  closedUntil: Time | null
+  releasedBy: string | null
+}
+export interface LockView {
+  tenant: string
+  name: string
+  /** The outermost first. */ holders: LockRequest[]
+  waiting: number
+  waitingSince: Time | null
+}
+export interface LockPage {
+  rows: LockView[]
+  next: string | null
+}
+export interface LockDetail {
+  lock: LockView
+  /** The waiters, in the order of their queue. */ rows: LockRequest[]
+  next: string | null
+}
+export interface LockWait {
+  tenant: string
+  name: string
+  /** Null if the whole run waits. */ stepId: string | null
+  since: Time
+  holder: LockRequest | null
+  /** The number of earlier waiters. */ ahead: number
+}
+export interface RecordRow {
+  tenant: string
+  name: string
+  version: number
+  runId: Guid | null
+  stepId: string | null
+  writtenBy: string
+  writtenAt: Time
+}
+export interface RecordPage {
+  rows: RecordRow[]
+  next: string | null
+}
+export interface RecordContent {
+  record: RecordRow
+  /** The value as text, because parsing would round its numbers. */ json: string
 }

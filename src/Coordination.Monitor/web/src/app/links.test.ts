@@ -565,7 +565,7 @@ describe('a suspended run', () => {
       'No compatible worker',
       'Over budget',
       'Waiting for a backend',
-      'Suspended',
+      'Waiting for a lock',
       'Suspended',
     ])
     expect(cell('state', { status: 'compensating', waitKind: 'paused', waitsFor: stop })).toMatch(/provider incident.*Paused/)
@@ -648,7 +648,7 @@ describe('a suspended run', () => {
     const markup = html(createElement(OverviewPage), [
       ['overview', '/overview', overview],
       counted('status:running waits:person', 1),
-      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend', 3),
+      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock', 3),
     ])
     expect(textOf(markup)).toContain('1 Running 1 Awaiting input 3 Suspended')
   })

@@ -61,6 +61,8 @@ const entries: readonly Entry[] = [
     tabs: [
       { href: '/flow', name: 'Queues', icon: 'flow', key: 'f', also: 'system flow outbox' },
       { href: '/timers', name: 'Timers', icon: 'timer', key: 't' },
+      { href: '/locks', name: 'Locks', icon: 'lock', key: 'l', also: 'holders waiters', byTenant: true },
+      { href: '/records', name: 'Shared records', icon: 'copy', key: 'v', also: 'versions state', byTenant: true },
       { href: '/notices', name: 'Notifications', icon: 'warn', key: 'w', also: 'notices webhooks' },
       { href: '/audit', name: 'Audit log', icon: 'audit', key: 'u' },
       { href: '/operations', name: 'Operations', icon: 'ops', key: 'p', also: 'actions' },

@@ -10,6 +10,7 @@ const decisions = () => import('../decisions')
 const letters = () => import('../deadLetters')
 const operations = () => import('../operations')
 const agents = () => import('../agents')
+const locks = () => import('../locks')
 const run = () => import('../run')
 const resolve = () => import('./Resolve')
 
@@ -32,6 +33,10 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/agents', page(agents, 'AgentsPage')],
   ['/agents/:type', page(agents, 'AgentPage')],
   ['/backends', page(agents, 'BackendsPage')],
+  ['/locks', page(locks, 'LocksPage')],
+  ['/locks/one', page(locks, 'LockPage')],
+  ['/records', page(locks, 'RecordsPage')],
+  ['/records/one', page(locks, 'RecordPage')],
   ['/spend', page(() => import('../spend/SpendPage'), 'SpendPage')],
   ['/flow', page(() => import('../flow/FlowPage'), 'FlowPage')],
   ['/operations', page(operations, 'OperationsPage')],

@@ -32,6 +32,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   budget: { icon: 'coin', word: 'Budget' },
   spend: { icon: 'coin', word: 'Spend alert' },
   breaker: { icon: 'bolt', word: 'Circuit breaker' },
+  lock: { icon: 'lock', word: 'Lock' },
 }
 
 const AttentionItem = ({ item }: { item: Attention }) => (
@@ -116,7 +117,7 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
 
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
 const waitingForPeople = 'status:running waits:person'
-const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend'
+const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock'
 const suspendedRuns = `status:running -waits:person ${suspensions}`
 
 interface Tile {

@@ -31,6 +31,7 @@ import { asOf, RunValue, useRun } from './context'
 import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
 import { HeldBy } from './HeldBy'
+import { LockWaits } from './LockWaits'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
@@ -137,7 +138,11 @@ const Head = ({ detail }: { detail: RunDetail }) => {
         run.failedDetail && (
           <p className={css.why}>
             <span className="muted">
-              The agent of {run.failedStep === null ? 'a step' : <Untrusted text={run.failedStep} />} reported:{' '}
+              {run.reason === 'LOCK_TIMEOUT' ? (
+                <>The step lost its locks: </>
+              ) : (
+                <>The agent of {run.failedStep === null ? 'a step' : <Untrusted text={run.failedStep} />} reported: </>
+              )}
             </span>
             <Untrusted text={run.failedDetail} />
           </p>
@@ -157,6 +162,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
       {detail.heldBy?.map(budget => (
         <HeldBy key={budget} budget={budget} />
       ))}
+      {detail.moment === null && detail.steps.some(step => step.waitKind === 'lock') && <LockWaits />}
       {detail.parent && (
         <p className={css.parent}>
           <span className="muted">{detail.parent.call === null ? 'Submitted by' : 'Parent run'}: </span>
@@ -222,6 +228,9 @@ const Head = ({ detail }: { detail: RunDetail }) => {
             ['Requester', <Untrusted text={run.requester} line />],
 
             ['Tenant', <Untrusted text={run.tenant} line />],
+            !!detail.priority && detail.priority !== 'normal' && ['Priority', <Untrusted text={detail.priority} line />],
+            !!detail.fairnessKey && ['Fairness key', <Untrusted text={detail.fairnessKey} line />],
+            !!detail.locks?.length && ['Locks', <Untrusted text={detail.locks.join(', ')} line />],
             detail.joinedRunId !== null && ['Joined', <Link href={`/runs/${detail.joinedRunId}`}>another run</Link>],
             detail.traceId !== null && [
               'Trace',

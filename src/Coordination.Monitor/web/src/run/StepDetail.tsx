@@ -54,6 +54,8 @@ export const StepDetail = ({ step }: { step: StepView }) => (
           </>,
         ],
         step.dependsOn.length > 0 && ['Depends on', <Untrusted text={step.dependsOn.join(', ')} />],
+        !!step.locks?.length && ['Locks', <Untrusted text={step.locks.join(', ')} />],
+        !!step.records?.length && ['Shared records', <Untrusted text={step.records.join(', ')} />],
         step.undoneBy !== null && ['Compensated by', <AgentLink type={step.undoneBy} />],
         step.electorate !== null && ['Voters', <Untrusted text={step.electorate.join(', ')} />],
         step.policy !== null && ['Policy', <Untrusted text={step.policy} line />],

@@ -194,7 +194,8 @@ interface Props {
 
 /** Everything about one step, beside the time line: how long it waited and worked, who did it, what it called, and, for whoever may, what was said. */
 export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, shown, show }: Props) => {
-  const { id, topic, at, setAt } = useRun()
+  const { id, topic, at, setAt, detail } = useRun()
+  const planned = detail.steps.find(one => one.stepId === lane.stepId)
   const { data: me } = useMe()
   const panel = useRef<HTMLElement>(null)
   const path = `/runs/${id}/steps/${lane.stepId}`
@@ -265,6 +266,8 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
             <Took from={bar.from} to={bar.to} />,
           ],
           bar.attempt !== null && [bar.kind === 'undo' ? 'Compensation attempt' : 'Attempt', bar.attempt],
+          !!planned?.locks?.length && ['Locks', <Untrusted text={planned.locks.join(', ')} />],
+          !!planned?.records?.length && ['Shared records', <Untrusted text={planned.records.join(', ')} />],
           ['From', <When at={bar.from} clock ms />],
           bar.to !== null && ['To', <When at={bar.to} clock ms />],
           [

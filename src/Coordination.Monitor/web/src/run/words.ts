@@ -100,6 +100,10 @@ const names: Record<string, string> = {
   'called-past-pivot': 'A child run has passed its pivot',
   'answer-refused': 'Answer refused, the question stays open',
   'doubt-settled': 'Effect resolved manually',
+  'lock-granted': 'Locks granted',
+  'lock-released': 'Locks released',
+  'lock-revoked': 'Locks revoked',
+  'record-written': 'Shared record written',
   stale: 'Stale message ignored',
 }
 export const eventWords = (event: string): string => (Object.hasOwn(names, event) ? (names[event] ?? event) : words(event))
@@ -109,6 +113,8 @@ const facts = new Map([
   ['waitedMs', 'Queue time'],
   ['workedMs', 'Run time'],
   ['suspendedMs', 'Suspended time'],
+  ['lockWaitMs', 'Wait time'],
+  ['heldMs', 'Hold time'],
 ])
 /** The label and text of one detail of an event. */
 export const eventFact = (name: string, value: string): readonly [label: string, text: string] => [
@@ -119,6 +125,9 @@ export const eventFact = (name: string, value: string): readonly [label: string,
 export const eventNote = ({ event, detail }: Pick<RunEvent, 'event' | 'detail'>): string | null => {
   if (event === 'step-suspended' && detail.for) return `waits for ${detail.for}`
   if (event === 'step-resumed' && detail.suspendedMs) return `after ${duration(Number(detail.suspendedMs))}`
+  if (event === 'lock-granted' || event === 'lock-released') return detail.locks ?? null
+  if (event === 'lock-revoked') return detail.detail ?? null
+  if (event === 'record-written' && detail.record) return `${detail.record}, version ${detail.version}`
   return null
 }
 export const isUndo = (event: string): boolean => /compensat/.test(event)

@@ -31,6 +31,7 @@ export const suspensionMarks: Record<SuspensionReason, Mark> = {
   'no-compatible-worker': { tone: 'bad', icon: 'warn', word: 'No compatible worker' },
   budget: { tone: 'warn', icon: 'coin', word: 'Over budget' },
   backend: { tone: 'warn', icon: 'hourglass', word: 'Waiting for a backend' },
+  lock: { tone: 'warn', icon: 'lock', word: 'Waiting for a lock' },
 }
 export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
 /** A kind of wait that this page does not know is a suspension, too. */

@@ -1,0 +1,4 @@
+export { LockPage } from './LockPage'
+export { LocksPage } from './LocksPage'
+export { RecordPage } from './RecordPage'
+export { RecordsPage } from './RecordsPage'
