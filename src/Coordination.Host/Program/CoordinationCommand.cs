@@ -6,6 +6,7 @@ using Coordination.Host.Ballots;
 using Coordination.Host.Budgets;
 using Coordination.Host.DeadLetters;
 using Coordination.Host.Effects;
+using Coordination.Host.Locks;
 using Coordination.Host.Migrations;
 using Coordination.Host.Runs;
 using Coordination.Host.Serving;
@@ -37,6 +38,8 @@ internal static class CoordinationCommand
         root.Add(PricesCommand.Build(terminal));
         root.Add(SpendCommand.Build(terminal));
         root.Add(BackendsCommand.Build(terminal));
+        root.Add(LocksCommand.Build(terminal));
+        root.Add(RecordsCommand.Build(terminal));
         root.Add(EffectsCommand.Build(terminal));
         root.Add(JournalCommand.Build(terminal));
         root.Add(BallotsCommand.Build(terminal));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Host.Backends;
 using Coordination.Host.CommandLine;
+using Coordination.Host.Locks;
 using Coordination.Host.Logging;
 using Coordination.Host.Migrations;
 using Coordination.Host.Settings;
@@ -142,6 +143,7 @@ internal static class HostCommand
         builder.Services.AddTelemetry(settings.Configuration);
         builder.Services.TryAddSingleton<BackendAdmin>();
         builder.Services.AddSingleton<BackendGauges>().AddHostedService<BackendReporter>();
+        builder.Services.AddSingleton<LockGauges>().AddHostedService<LockReporter>();
         if (settings.Monitor.Enabled)
             builder.AddMonitor(settings.Monitor);
         var app = builder.Build();

@@ -33,6 +33,10 @@ internal static class RunPrinter
         output.Line($"requester    {run.Requester}{(run.BusinessScope is null ? "" : $", about {run.BusinessScope}")}");
         if (run.Tenant != Envelope.DefaultTenant)
             output.Line($"tenant       {run.Tenant}");
+        if (run.Priority is not (null or "normal"))
+            output.Line($"priority     {run.Priority}");
+        if (run.FairnessKey is { } key)
+            output.Line($"fairness key {key.ReplaceLineEndings(" ")}");
         output.Line($"accepted     {Output.When(run.AcceptedAt)}, deadline {Output.When(run.DeadlineAt)}");
         if (run.EndedAt is { } ended)
             output.Line($"ended        {Output.When(ended)} after {(ended - run.AcceptedAt).TotalSeconds:0.0} s");
@@ -58,6 +62,8 @@ internal static class RunPrinter
             Question(run.RunId, step, output);
         foreach (var ballot in details.BallotsForPeople)
             output.Line($"to decide    {BallotCommand(ballot)}");
+        foreach (var wait in details.LockWaits ?? [])
+            output.Line($"blocked      {(wait.StepId is { } step ? $"step {step}" : "the run")} waits for {LockWords.Of(wait)}");
         foreach (var hold in details.BudgetHolds ?? [])
             output.Line(hold.Lines());
         if (run.Outputs is { ValueKind: JsonValueKind.Object } outputs)
@@ -111,7 +117,10 @@ internal static class RunPrinter
                 step.StepId,
                 step.AgentType,
                 step.InDoubt ? $"{step.Status} (in doubt)"
-                    : step is { Status: "dispatched" or "compensating", WaitReason: { } reason } ? $"{step.Status} ({reason})"
+                    : step
+                        is { Status: "dispatched" or "compensating", WaitReason: not null }
+                            or { WaitReason: Contracts.V1.WaitReason.Lock }
+                        ? $"{step.Status} ({step.WaitReason})"
                     : step.Status,
                 step.Attempt == 0 ? "" : $"{step.Attempt}",
                 step is { StartedAt: { } started, EndedAt: { } ended } ? $"{(ended - started).TotalSeconds:0.0} s" : "",

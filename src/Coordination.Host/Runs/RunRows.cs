@@ -17,6 +17,8 @@ internal sealed record RunRow
 
     /// <summary>Whose work it is.</summary>
     public required string Tenant { get; init; }
+    public string? Priority { get; init; }
+    public string? FairnessKey { get; init; }
     public string? BusinessScope { get; init; }
     public required DateTimeOffset AcceptedAt { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
@@ -113,6 +115,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
 
     /// <summary>The budgets that hold the run, or a run that it has caused.</summary>
     public IReadOnlyList<HoldingBudget>? BudgetHolds { get; init; }
+
+    /// <summary>The locks that it waits for, and what blocks them.</summary>
+    public IReadOnlyList<LockWait>? LockWaits { get; init; }
 }
 
 /// <summary>Where a run may stand.</summary>

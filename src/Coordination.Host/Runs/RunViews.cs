@@ -21,8 +21,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
         case when ended_at is null then (
           select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
           from coordination.coord_v1_steps s {OpenClaim} {Wait}
-          where s.run_id = r.run_id and s.waiting_on is not null order by s.position limit 1) end,
-        not_compensated, tenant
+          where s.run_id = r.run_id and s.waiting_on is not null order by s.status = 'pending' and w.reason is null, s.position limit 1) end,
+        not_compensated, tenant, priority, fairness_key
         """;
 
     public async Task<IReadOnlyList<RunRow>> ListAsync(IReadOnlyCollection<string> statuses, int limit, CancellationToken cancellationToken)
@@ -132,6 +132,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
             WaitsFor = Text(row, 13),
             NotCompensated = Json(row, 14),
             Tenant = row.GetString(15),
+            Priority = row.GetString(16),
+            FairnessKey = Text(row, 17),
         };
 
     private static StepRow Step(NpgsqlDataReader row) =>

@@ -42,6 +42,17 @@ internal static class SubmitCommand
             Description = "The most that the run and all runs that it causes may spend, in US dollars. Overrides the plan's budget.usd.",
             HelpName = "USD",
         };
+        var priority = new Option<string?>("--priority")
+        {
+            Description = "The priority of the run's steps when they wait for a slot: low, normal or high. Default: normal.",
+            HelpName = "PRIORITY",
+        };
+        priority.AcceptOnlyFromAmong("low", "normal", "high");
+        var fairnessKey = new Option<string?>("--fairness-key")
+        {
+            Description = "Whom the run serves, for example a customer. Within a tenant, the keys take turns for slots.",
+            HelpName = "KEY",
+        };
         var wait = new Option<bool>("--wait") { Description = "Wait until the run ends. Exits with code 0 only if it completed." };
         var timeout = new Option<double>("--timeout")
         {
@@ -57,6 +68,8 @@ internal static class SubmitCommand
             runId,
             tenant,
             budget,
+            priority,
+            fairnessKey,
             wait,
             timeout,
         }.WithExamples(
@@ -76,6 +89,8 @@ internal static class SubmitCommand
                     throw new CommandFailure(ExitCode.Usage, "--requester must have 1 to 200 characters.");
                 if (arguments.GetValue(scope) is { } about && (about.Length > 200 || string.IsNullOrWhiteSpace(about)))
                     throw new CommandFailure(ExitCode.Usage, "--scope must have 1 to 200 characters and not be blank.");
+                if (arguments.GetValue(fairnessKey) is { } key && (key.Length > 100 || string.IsNullOrWhiteSpace(key)))
+                    throw new CommandFailure(ExitCode.Usage, "--fairness-key must have 1 to 100 characters and not be blank.");
                 var whose = arguments.GetValue(tenant);
                 if (
                     whose is not null
@@ -93,6 +108,8 @@ internal static class SubmitCommand
                     Requester = who,
                     BusinessScope = arguments.GetValue(scope),
                     Tenant = whose,
+                    Priority = arguments.GetValue(priority) is { } level ? Enum.Parse<RunPriority>(level, ignoreCase: true) : null,
+                    FairnessKey = arguments.GetValue(fairnessKey),
                 };
                 var id = await SubmitAsync(office, plan, options, cancellationToken);
                 return arguments.GetValue(wait)

@@ -34,6 +34,12 @@ internal sealed class Office : IAsyncDisposable
 
     public BackendAdmin Backends => services.GetRequiredService<BackendAdmin>();
 
+    public LockReads Locks => services.GetRequiredService<LockReads>();
+
+    public RecordReads Records => services.GetRequiredService<RecordReads>();
+
+    public LockDesk LockDesk => services.GetRequiredService<LockDesk>();
+
     public IUnitOfWorkFactory Units => services.GetRequiredService<IUnitOfWorkFactory>();
 
     public KnownStops KnownStops => services.GetRequiredService<KnownStops>();

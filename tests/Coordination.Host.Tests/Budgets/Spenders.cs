@@ -16,6 +16,8 @@ public sealed class Spenders : IAsyncLifetime
 
     public string Database { get; private set; } = "";
 
+    public string Broker { get; private set; } = "";
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     private RunClient Runs => host.Services.GetRequiredService<RunClient>();
@@ -23,11 +25,11 @@ public sealed class Spenders : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Database = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
-        var broker = await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel);
+        Broker = (await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel)).ToString();
         await DoAsync("migrate");
         await ImportAsync("paid");
         var builder = Generic.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(c => c.UseRabbitMq(broker.ToString()).UsePostgres(Database).AddRuns());
+        builder.Services.AddCoordination(c => c.UseRabbitMq(Broker).UsePostgres(Database).AddRuns());
         builder.Services.AddRunClient();
         builder.Services.AddAgent<Spender>("writer").AddAgent<Spender>("editor");
         host = builder.Build();
