@@ -12,7 +12,7 @@ internal sealed class LockAdmin(EnvelopeFactory envelopes)
     /// <param name="work">The unit of work, which the caller commits.</param>
     /// <param name="tenant">The lock's tenant.</param>
     /// <param name="name">The lock's name.</param>
-    /// <param name="holder">The run that the operator saw holding the lock. Nothing is released if it no longer does.</param>
+    /// <param name="holder">The run that the operator saw holding the lock. Nothing is released if it no longer does, or is being released already.</param>
     /// <param name="by">The operator.</param>
     /// <param name="cancellationToken">Cancels.</param>
     /// <returns>The runs that held the name: the holder and those below it.</returns>
@@ -30,7 +30,7 @@ internal sealed class LockAdmin(EnvelopeFactory envelopes)
         var marked = await work.QueryAsync(
             new Statement(
                 $"""
-                UPDATE {table} SET released_by = @by WHERE {Held}
+                UPDATE {table} SET released_by = @by WHERE {Held} AND released_by IS NULL
                   AND (run_id = @run OR EXISTS (SELECT 1 FROM (SELECT path AS above FROM {table} WHERE {Held} AND run_id = @run AND path <> scope) AS h
                     WHERE substr(scope, 1, length(above)) = above))
                 RETURNING run_id

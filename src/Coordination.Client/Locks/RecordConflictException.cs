@@ -9,7 +9,7 @@ public sealed class RecordConflictException : Exception
         : base(
             $"{ReasonCode.VersionConflict}: record '{name}' "
                 + (version != expected ? $"has version {version}, not {expected}." : $"is locked by run {heldBy}.")
-                + " Nothing was written. Read the record again and retry."
+                + " Nothing was written. Read the record again and retry. If it stays busy, change it in a step, which waits for its turn."
         ) => (Version, HeldBy) = (version, heldBy);
 
     /// <summary>The record's current version; 0 if it has never been written.</summary>

@@ -36,11 +36,11 @@ internal static class RecordTable
             using var _ = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false });
             return text.Length <= LockNames.MaxRecordBytes
                 ? null
-                : $"the record {LockNames.Quoted(name)} has {text.Length} bytes; at most {LockNames.MaxRecordBytes} are allowed: store a reference instead";
+                : $"the record {LockNames.Quoted(name)} has {text.Length} bytes as escaped JSON; at most {LockNames.MaxRecordBytes} are allowed: store a reference instead";
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
         {
-            return $"the record {LockNames.Quoted(name)} is nested deeper than {MaxDepth} levels, or has a member twice or an unpaired surrogate";
+            return $"the record {LockNames.Quoted(name)} must be nested at most {MaxDepth} levels deep, with unique members and whole characters ({Text.Bounded(error.Message, 200)})";
         }
     }
 

@@ -58,7 +58,7 @@ internal static partial class LockNames
                     if (string.IsNullOrWhiteSpace(text))
                     {
                         fault ??= value is null
-                            ? $"the input has nothing at '{pointer}' for {Quoted(template)}: add the member to input or inputFrom"
+                            ? $"the input has nothing at '{pointer}' for {Quoted(template)}: {Remedy(pointer, input)}"
                             : $"the input at '{pointer}' cannot fill {Quoted(template)}: it must be a number or a string that is not empty";
                     }
 
@@ -73,6 +73,14 @@ internal static partial class LockNames
         $"{(names.Count == 1 ? "lock" : "locks")} {string.Join(", ", names)}";
 
     public static string Quoted(string name) => $"'{Text.Bounded(name, 80)}'";
+
+    // A C# property Id becomes the member id.
+    private static string Remedy(string pointer, JsonElement? input) =>
+        JsonNamingPolicy.CamelCase.ConvertName(pointer[1..]) is var camel
+        && input is { } given
+        && BodyReference.Find(given, $"/{camel}") is not null
+            ? $"write {{/{camel}}}, as in the input's JSON"
+            : "add the member to input or inputFrom";
 
     // 17, 17.0 and "17" are the same account.
     private static string? TextOf(JsonElement value) =>

@@ -85,6 +85,8 @@ internal static class LocksCommand
     private static void Print(LockView one, IReadOnlyList<LockRequest> waiters, Output output)
     {
         output.Line($"Lock '{one.Name}' of tenant '{one.Tenant}' is {(one.Holders is [var first, ..] ? LockWords.Of(first) : "free")}.");
+        if (one.Holders.Count == 0 && waiters is [var next, ..])
+            output.Line($"Run {next.RunId} is next. If it needs further locks, `coordination runs show` names the one that it waits for.");
         if (one.Holders.Count + waiters.Count == 0)
             return;
         var table = Output.Table("state", "run", "step", "agent", "since", "note");

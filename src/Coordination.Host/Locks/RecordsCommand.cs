@@ -162,7 +162,13 @@ internal static class RecordsCommand
     {
         try
         {
-            var value = JsonElement.Parse(await InputFile.ReadAsync(file, terminal, mostMegabytes: 1, cancellationToken));
+            var text = await InputFile.ReadAsync(file, terminal, mostMegabytes: 1, cancellationToken);
+            var value = string.IsNullOrWhiteSpace(text)
+                ? throw new CommandFailure(
+                    ExitCode.Usage,
+                    $"{InputFile.NameOf(file)} is empty. Nothing was written. To clear the record, write null."
+                )
+                : JsonElement.Parse(text);
             return RecordTable.Fault(name, value) is { } fault
                 ? throw new CommandFailure(ExitCode.Usage, $"Nothing was written: {fault}.")
                 : value;

@@ -42,7 +42,7 @@ internal sealed class LockDesk(IUnitOfWorkFactory units, LockAdmin locks, Record
                 RunId = null,
             },
             "REFUSED",
-            $"Run {holder} does not hold lock {LockNames.Quoted(name)} of tenant '{tenant}'. Nothing was released.",
+            $"Run {holder} does not hold lock {LockNames.Quoted(name)} of tenant '{tenant}', or is releasing it already. Nothing was released.",
             cancellationToken
         );
     }

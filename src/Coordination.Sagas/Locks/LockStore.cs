@@ -43,9 +43,13 @@ internal sealed class LockStore(SqlDialect sql)
             );
             work.Execute(new Statement($"DELETE FROM {mutex} WHERE tenant = @tenant AND name = ANY (@names)", values));
         }
+        // Materialized, because a plan that was made while the table was empty would repeat the subquery for every waiter.
         return await work.QueryAsync(
             new Statement(
                 $"""
+                WITH head AS MATERIALIZED (SELECT wanted, (
+                  SELECT w.ticket FROM {table} w WHERE w.tenant = @tenant AND w.name = wanted AND w.granted_at IS NULL AND w.scope = '' AND w.run_id <> @run
+                  ORDER BY w.ticket LIMIT 1) AS lowest FROM {names})
                 SELECT {Columns} FROM {table} WHERE tenant = @tenant AND {sql.AnyOf(
                     "name",
                     "@names"
@@ -53,9 +57,7 @@ internal sealed class LockStore(SqlDialect sql)
                 UNION ALL
                 SELECT {Columns} FROM {table} WHERE run_id = @run AND {sql.AnyOf("name", "@names")} AND granted_at IS NULL AND scope = ''
                 UNION ALL
-                SELECT {Columns} FROM {names} JOIN {table} ON tenant = @tenant AND name = wanted AND granted_at IS NULL AND scope = '' AND ticket = (
-                  SELECT w.ticket FROM {table} w WHERE w.tenant = @tenant AND w.name = wanted AND w.granted_at IS NULL AND w.scope = '' AND w.run_id <> @run
-                  ORDER BY w.ticket LIMIT 1)
+                SELECT {Columns} FROM head JOIN {table} ON tenant = @tenant AND name = wanted AND granted_at IS NULL AND scope = '' AND ticket = lowest
                 """,
                 [.. values, run]
             ),
@@ -174,8 +176,8 @@ internal sealed class LockStore(SqlDialect sql)
         var rows = await work.QueryAsync(
             new Statement(
                 $"""
-                SELECT wanted, r.version, r.value FROM {names} LEFT JOIN {records} r ON r.tenant = @tenant AND r.name = wanted
-                  AND r.version = (SELECT max(v.version) FROM {records} v WHERE v.tenant = @tenant AND v.name = wanted)
+                WITH latest AS MATERIALIZED (SELECT wanted, (SELECT max(v.version) FROM {records} v WHERE v.tenant = @tenant AND v.name = wanted) AS highest FROM {names})
+                SELECT wanted, highest, (SELECT r.value FROM {records} r WHERE r.tenant = @tenant AND r.name = wanted AND r.version = highest) FROM latest
                 """,
                 ("tenant", tenant, ColumnKind.Text),
                 ("names", wanted, ColumnKind.Text)

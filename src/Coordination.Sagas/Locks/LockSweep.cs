@@ -62,8 +62,9 @@ internal sealed partial class LockSweep(
                 $"""
                 SELECT {LockStore.Columns}, tenant, COALESCE(closed_until <= {sql.Now}, FALSE) FROM {table} WHERE granted_at IS NOT NULL OR scope <> ''
                 UNION ALL
-                SELECT {LockStore.Columns}, tenant, FALSE FROM {table} WHERE granted_at IS NULL AND scope = ''
-                  AND (tenant, name, ticket) IN (SELECT tenant, name, min(ticket) FROM {table} WHERE granted_at IS NULL AND scope = '' GROUP BY tenant, name)
+                SELECT {LockStore.Columns}, tenant, FALSE FROM (
+                  SELECT *, row_number() OVER (PARTITION BY tenant, name ORDER BY ticket) AS nth FROM {table} WHERE granted_at IS NULL AND scope = '') AS waiting
+                WHERE nth = 1
                 """
             ),
             row => (Row: store.Read(row), Tenant: row.GetString(11), HasExpired: row.GetBoolean(12)),

@@ -183,6 +183,15 @@ internal sealed class EffectSession
             Suspension.Raise(signal);
             throw;
         }
+        catch (OperationCanceledException) when (settings.StopCause() == StopCause.TimedOut)
+        {
+            // An agent that swallows this has not done what it was waiting for, so its result must not pass as complete.
+            Failures.Add(
+                "timeout",
+                new EffectFailure("step", ReasonCode.DeadlineExceeded, true, null, "The attempt timed out during a call.")
+            );
+            throw;
+        }
     }
 
     private async Task<EffectState> ExecuteAsync<T>(

@@ -111,6 +111,7 @@ public abstract class LockContract(bool onServers)
         {
             (await fleet.Get<LockAdmin>().ReleaseAsync(work, "default", "a", next, "ana", Token)).ShouldBeEmpty();
             (await fleet.Get<LockAdmin>().ReleaseAsync(work, "default", "a", holder, "ana", Token)).ShouldBe([holder]);
+            (await fleet.Get<LockAdmin>().ReleaseAsync(work, "default", "a", holder, "bo", Token)).ShouldBeEmpty();
             await work.CommitAsync(Token);
         }
 
@@ -172,6 +173,20 @@ public abstract class LockContract(bool onServers)
         );
         await fleet.Get<Sagas.Locks.LockSweep>().DeleteOldVersionsAsync(Token);
         (await fleet.Records.HistoryAsync("n", cancellationToken: Token)).Select(one => one.Version).ShouldBe([3, 2]);
+    }
+
+    [Fact, Trait("req", "STA-01")]
+    public async Task Is_kept_for_a_retry_when_an_agent_swallows_its_timeout_instead_of_changing_its_record()
+    {
+        await using var fleet = await StartAsync(onServers);
+        var work = new Work("swallows", Adds: "n", Hangs: true);
+
+        var end = await fleet.RunAsync(
+            Plan.Named("locks").Step("one", "locker", work, timeout: TimeSpan.FromSeconds(2), retry: new() { MaxAttempts = 5 }).Records("n")
+        );
+
+        (end.Status, (await fleet.Records.GetAsync("n", cancellationToken: Token))?.Version).ShouldBe(("completed", 1));
+        (await fleet.CountAsync("run_history WHERE type = 'lock-granted'")).ShouldBe(1);
     }
 
     [Fact, Trait("req", "STA-01")]

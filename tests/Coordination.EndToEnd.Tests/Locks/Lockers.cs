@@ -18,7 +18,8 @@ public sealed record Work(
     int Bytes = 0,
     RunPlan? Calls = null,
     bool Asks = false,
-    bool Fails = false
+    bool Fails = false,
+    bool Hangs = false
 );
 
 public sealed record Counter(int Count, string Text = "");
@@ -154,6 +155,8 @@ internal sealed class Lockers : IAsyncDisposable
             // It ignores its token, like a frozen worker.
             if (work.Waits)
                 await fleet.Gate(work.Id).Task;
+            if (work.Hangs && context.Attempt == 1 && await Record.ExceptionAsync(() => context.Read("hang", null, HangAsync)) is not null)
+                return work;
             Add(work, context, 1);
             if (work.Calls is { } plan)
             {
@@ -170,6 +173,12 @@ internal sealed class Lockers : IAsyncDisposable
             fleet.Begun.Enqueue(($"undo {work.Id}", context.FencingToken));
             Add(work, context, -1);
             return Task.CompletedTask;
+        }
+
+        private static async Task<int> HangAsync(CancellationToken cancellationToken)
+        {
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+            return 0;
         }
 
         private static void Add(Work work, AgentContext context, int amount)

@@ -111,14 +111,11 @@ public sealed class Locks_between_hosts
         );
         await fleet.UntilAsync(0, "outbox WHERE token IS NULL");
         await fleet.UntilAsync(1, "coord_v1_steps WHERE status = 'input-wait'");
-        // A row's xmin changes with every commit that writes it, and the outbox's sequence with every message.
+        // A row's xmin changes with every commit that writes it, and every wake-up writes its run.
         Task<IReadOnlyList<string>> WrittenAsync() =>
             units.QueryAsync(
                 new Statement(
-                    """
-                    SELECT concat_ws(' ', (SELECT sum(xmin::text::bigint) FROM coordination.run), (SELECT sum(xmin::text::bigint) FROM coordination.lock_request),
-                      pg_sequence_last_value(pg_get_serial_sequence('coordination.outbox', 'id')::regclass))
-                    """
+                    "SELECT concat_ws(' ', (SELECT sum(xmin::text::bigint) FROM coordination.run), (SELECT sum(xmin::text::bigint) FROM coordination.lock_request))"
                 ),
                 row => row.GetString(0),
                 Token
@@ -128,6 +125,7 @@ public sealed class Locks_between_hosts
         for (var pass = 0; pass < 4; pass++)
             await fleet.Get<Sagas.Locks.LockSweep>().SweepAsync(Token);
 
+        await fleet.UntilAsync(0, "outbox WHERE token IS NULL");
         (await WrittenAsync()).ShouldBe(before);
         // Besides its deadline, which is days away, a waiter has no timer.
         (await fleet.CountAsync("outbox WHERE due_at < now() + interval '1 day'")).ShouldBeLessThanOrEqualTo(2);

@@ -23,6 +23,7 @@ public sealed class A_plan_with_locks
     [InlineData("account/{/id", "write {/id}")]
     [InlineData("account/{/~}", "'~0'")]
     [InlineData("account/{/other}", "nothing at '/other'")]
+    [InlineData("account/{/Id}", "write {/id}")]
     [InlineData("account/{/list}", "a number or a string")]
     [InlineData("account/{/blank}", "not empty")]
     public void Is_refused_with_the_position_of_a_bad_name_and_the_remedy(string name, string remedy)
