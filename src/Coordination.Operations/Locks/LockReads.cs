@@ -25,7 +25,7 @@ internal sealed class LockReads(Reads reads)
         return new LockPage(rows, found.Count > rows.Count ? Cursor.Write(rows[^1].Tenant, rows[^1].Name) : null);
     }
 
-    /// <summary>Reads one name. A name that nobody uses is free, not missing.</summary>
+    /// <summary>Reads one name. A name without holders or waiters is free, not missing.</summary>
     public async Task<LockDetail> DetailAsync(string tenant, string name, string? after, int size, CancellationToken cancellationToken)
     {
         StatementParameter[] key = [("tenant", tenant, ColumnKind.Text), ("name", name, ColumnKind.Text)];

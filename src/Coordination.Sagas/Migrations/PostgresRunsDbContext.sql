@@ -378,7 +378,7 @@ SELECT j.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.reques
        r.failed_step, r.compensated, r.outputs, r.transaction_id, r.run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks
 FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id;
 
--- Draws first and checks second, so that whoever replaces the caller afterwards draws a higher token. Returns null if the caller was replaced already.
+-- Draws first and checks second, so that a worker that takes over later draws a higher token. Returns null if the caller has lost its claim or its lock.
 CREATE FUNCTION coordination.fencing_token(of_claim uuid, of_epoch bigint) RETURNS bigint
     LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE

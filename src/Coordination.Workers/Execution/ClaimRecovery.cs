@@ -40,7 +40,7 @@ internal sealed class ClaimRecovery(
         var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         ends.Woken += () => Volatile.Read(ref woken).TrySetResult();
         var recovering = watched.ToDictionary(agent => agent, _ => Task.CompletedTask);
-        // A recovery that was under way at a wake-up may have looked before it. Its end triggers another poll.
+        // A recovery that was under way at a wake-up may have polled before it. Its end triggers another poll.
         var overtaken = new HashSet<AgentRegistration>();
         var wasWoken = false;
         var failures = 0;

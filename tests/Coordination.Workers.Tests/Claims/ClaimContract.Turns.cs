@@ -81,7 +81,7 @@ public abstract partial class ClaimContract
     [Fact, Trait("req", "BKP-09")]
     public async Task A_wake_up_during_a_recovery_that_finds_nothing_is_not_lost()
     {
-        // The clock stands still, so only wake-ups cause polls.
+        // Virtual time does not advance, so only wake-ups cause polls.
         var node = await NodeAsync("a", LongLease, agent => agent.Concurrency = 1, new FakeTimeProvider());
         var (slots, claims) = (node.Agent.Slots, node.Get<ClaimStore>());
         slots.TryTake().ShouldBeTrue();

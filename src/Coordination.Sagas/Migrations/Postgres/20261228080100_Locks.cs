@@ -53,7 +53,7 @@ internal sealed class Locks : Migration
 
             {RunsView(NewRunColumns)}
 
-            -- Draws first and checks second, so that whoever replaces the caller afterwards draws a higher token. Returns null if the caller was replaced already.
+            -- Draws first and checks second, so that a worker that takes over later draws a higher token. Returns null if the caller has lost its claim or its lock.
             CREATE FUNCTION coordination.fencing_token(of_claim uuid, of_epoch bigint) RETURNS bigint
                 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             DECLARE

@@ -1,0 +1,92 @@
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Sagas.Runs;
+
+// The commands that execute and compensate steps.
+internal sealed partial class RunMail
+{
+    private (IStepMessage Message, string AgentType, Envelope Envelope) Command(
+        RunSaga saga,
+        RunState run,
+        RunAction command,
+        Envelope cause,
+        IReadOnlySet<string> external,
+        long? fencingToken
+    )
+    {
+        if (command is RunAction.Dispatch step)
+        {
+            var execute = Execute(run, step, external.Contains(run[step.StepId].AgentType)) with
+            {
+                Budgeted = saga.Budgets is null ? null : true,
+                FencingToken = run.IsLocked(step.StepId) ? fencingToken : null,
+                Records = run[step.StepId].Records,
+                Priority = saga.Priority,
+                FairnessKey = saga.FairnessKey,
+            };
+            return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
+        }
+        var undo = (RunAction.Compensate)command;
+        var compensate = Undo(run, undo) with
+        {
+            FencingToken = run.IsLocked(undo.StepId) ? fencingToken : null,
+            Records = run[undo.StepId].Records,
+            Priority = saga.Priority,
+            FairnessKey = saga.FairnessKey,
+        };
+        // After this deadline the run no longer waits for the compensation.
+        return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
+    }
+
+    private static TimeSpan TimeOf(RunAction command) =>
+        command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;
+
+    private static ExecuteStep Execute(RunState run, RunAction.Dispatch step, bool isExternal) =>
+        new()
+        {
+            RunId = run.RunId,
+            StepId = step.StepId,
+            Attempt = step.Attempt,
+            AgentType = run[step.StepId].AgentType,
+            Contract = BodyContract.Of(
+                run.Plan.Steps.First(s => s.Id == step.StepId).Contract ?? run[step.StepId].Contract,
+                step.Input,
+                hasRecords: !isExternal && run[step.StepId].Records is not null
+            ),
+            Input = step.Input,
+            TimeoutMs = Milliseconds(step.Timeout),
+            Answers = step.Answers,
+            Decision = step.Decision,
+            Retry = run.Plan.Steps.First(s => s.Id == step.StepId).Retry,
+        };
+
+    private static CompensateStep Undo(RunState run, RunAction.Compensate undo)
+    {
+        var step = run.Plan.Steps.First(s => s.Id == undo.StepId);
+        var plan = step.Compensation!;
+        return new CompensateStep
+        {
+            RunId = run.RunId,
+            StepId = undo.StepId,
+            Attempt = undo.Attempt,
+            AgentType = plan.AgentType,
+            Input = plan.Input ?? OwnInput(run, step),
+            Output = run[undo.StepId].Output!.Value,
+            TimeoutMs = Milliseconds(undo.Timeout),
+        };
+    }
+
+    // A compensation without its own input receives the step's input.
+    private static JsonElement OwnInput(RunState run, PlanStep step)
+    {
+        var outputs = run.Steps.Where(s => s.Output is not null).ToDictionary(s => s.Id, s => s.Output!.Value, StringComparer.Ordinal);
+        return StepInput.Resolve(step, outputs).Input ?? EmptyObject;
+    }
+
+    // At least 1 ms, because a timeout of zero would be rejected.
+    private static long Milliseconds(TimeSpan time) => Math.Max(1, (long)Math.Ceiling(time.TotalMilliseconds));
+
+    private static readonly JsonElement EmptyObject = JsonSerializer.Deserialize<JsonElement>("{}");
+}

@@ -1,0 +1,102 @@
+using Coordination.Contracts;
+
+namespace Coordination.Sagas.Runs;
+
+// Polls of attempts whose result has not arrived.
+internal sealed partial class RunTurn
+{
+    /// <summary>
+    /// Polls an attempt without a result. Waiting for a worker is not a failure, and a worker enforces the timeout of what it claims, so the run checks only for a lost
+    /// command or result. For external workers, which do not claim commands, the run enforces the timeout itself.
+    /// </summary>
+    private void TimedOut(StepState step)
+    {
+        var poll = context.Poll;
+        var compensating = step.Status == StepStatus.Compensating;
+        switch (poll.State)
+        {
+            case AttemptState.Queued:
+                actions.Add(new RunAction.Leave(compensating ? CompensateCommand(step) : Command(step, Input(step.Id).Input!.Value)));
+                LookAgain(step, context.Now + context.Limits.LookAgain);
+                break;
+            case AttemptState.Claimed:
+                LookAgain(step, context.Now + context.Limits.LookAgain);
+                break;
+            case AttemptState.Over when poll.Since < context.Limits.LookAgain:
+                LookAgain(step, context.Now + context.Limits.LookAgain - poll.Since);
+                break;
+            case AttemptState.Over:
+                AnswerLost(step, compensating);
+                break;
+            case AttemptState.Withdrawn:
+                AskAgain(step);
+                break;
+            case AttemptState.Held:
+                LookAgain(step, context.Now + context.Limits.LookAgain);
+                break;
+            case AttemptState.Sent when poll.Until > context.Now:
+                LookAgain(step, poll.Until.Value);
+                break;
+            case AttemptState.Unknown when step.SentAt + TimeOf(step) + context.Limits.QueueAllowance is { } end && end > context.Now:
+                LookAgain(step, end);
+                break;
+            default:
+                var agentType = compensating ? plan[step.Id].Compensation!.AgentType : plan[step.Id].AgentType;
+                actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, agentType, Force: true));
+                Unanswered(
+                    step.Id,
+                    compensating,
+                    FailureClass.Timeout,
+                    ReasonCode.DeadlineExceeded,
+                    "the attempt timed out without a result"
+                );
+                break;
+        }
+    }
+
+    /// <summary>Polls one attempt. If another is due, the timer fires again immediately.</summary>
+    private void PollFirst()
+    {
+        var first = RunTimers.NextToPoll(run);
+        foreach (var ended in run.Steps.Where(step => step.LookBy is not null && !RunTimers.IsUnderWay(step)))
+            Update(ended.Id, s => s with { LookBy = null });
+        if (first is not null)
+            TimedOut(first);
+    }
+
+    private TimeSpan TimeOf(StepState step) =>
+        TimeoutOf(step.Status == StepStatus.Compensating ? plan[step.Id].Compensation!.TimeoutMs : plan[step.Id].TimeoutMs);
+
+    private void LookAgain(StepState step, DateTimeOffset at) =>
+        Update(step.Id, s => s.LookBy is null ? s with { LookAt = at } : s with { LookBy = WithinStartLimit(s, at) });
+
+    /// <summary>Handles a lost result. The step did not fail, so it resumes from its journal regardless of the retry policy, a limited number of times.</summary>
+    private void AnswerLost(StepState step, bool compensating)
+    {
+        if (context.Poll.Parked is { } parked)
+            Unanswered(step.Id, compensating, FailureClass.Permanent, parked.Reason, parked.Detail);
+        else if (step.Failures + 1 < MostLost && (compensating || run.Ending is null))
+            RetryLater(
+                step.Id,
+                compensating ? StepStatus.CompensationWait : StepStatus.RetryWait,
+                context.Limits.DefaultRetry,
+                ReasonCode.DeadlineExceeded,
+                Lost,
+                incidentId: null
+            );
+        else
+            Unanswered(step.Id, compensating, FailureClass.Transient, ReasonCode.DeadlineExceeded, Lost);
+    }
+
+    private const int MostLost = 3;
+    private const string Lost = "the attempt ended, but its result did not arrive";
+
+    private void Unanswered(string id, bool compensating, string failureClass, string reason, string detail)
+    {
+        Update(id, s => s with { InDoubt = true });
+        if (compensating)
+            CompensationFailed(id, failureClass, reason, detail, incidentId: null);
+        else
+            StepFailed(id, failureClass, reason, detail, incidentId: null);
+    }
+}

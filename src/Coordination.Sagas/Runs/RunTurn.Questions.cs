@@ -1,0 +1,85 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Sagas.Runs;
+
+// Questions that steps ask, and their answers.
+internal sealed partial class RunTurn
+{
+    public void InputRequired(InputRequired question)
+    {
+        var step = IsDoubt(question.QuestionId) ? Update(question.StepId, s => s with { InDoubt = true }) : At(question.StepId);
+        if (run.Ending is not null)
+        {
+            Stopped(step.Id, ReasonCode.Cancelled, detail: null, incidentId: null);
+        }
+        else if (step.Questions >= context.Limits.MaxQuestions)
+        {
+            Fail(step.Id, ReasonCode.LivelockStopped, $"asked more than {context.Limits.MaxQuestions} questions", incidentId: null);
+        }
+        else
+        {
+            var open = question.DeadlineMs is { } ms ? context.Now + Milliseconds(ms) : run.DeadlineAt;
+            Update(
+                step.Id,
+                s =>
+                    s with
+                    {
+                        Status = StepStatus.InputWait,
+                        Reason = IsDoubt(question.QuestionId) ? ReasonCode.InDoubt : s.Reason,
+                        Question = question,
+                        Questions = s.Questions + 1,
+                        WaitEndsAt = Earlier(open, run.DeadlineAt),
+                    }
+            );
+            Record(HistoryEvents.QuestionAsked, step.Id, question.Attempt, [("question", question.QuestionId)]);
+        }
+        Advance();
+    }
+
+    public void InputAnswered(InputAnswered answer)
+    {
+        var step = At(answer.StepId);
+        var bytes = JsonSize.Of(answer.Answer);
+        var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
+        // An answer to an id that was asked again replaces the earlier one.
+        var added = bytes - (answers.TryGetValue(answer.QuestionId, out var earlier) ? JsonSize.Of(earlier) : 0);
+        var isTooLarge =
+            StoredBytes + added > context.Limits.MaxStoredBytes
+            || answers.Values.Sum(a => JsonSize.Of(a)) + added > context.Limits.MaxAnswerBytes;
+        var problem = isTooLarge
+            ? $"The answer of {bytes} bytes exceeds the run's storage limit."
+            : AnswerCheck.Mismatch(step.Question!, answer.Answer);
+        if (problem is not null)
+        {
+            Refuse(ReasonCode.ContractInvalid, $"{problem} The question stays open.");
+            Record(
+                HistoryEvents.AnswerRefused,
+                step.Id,
+                step.Attempt,
+                [("question", answer.QuestionId), ("by", answer.AnsweredBy), ("reason", ReasonCode.ContractInvalid), ("detail", problem)]
+            );
+            return;
+        }
+        Update(
+            step.Id,
+            s =>
+                s with
+                {
+                    Answers = answers.SetItem(answer.QuestionId, answer.Answer),
+                    StoredBytes = s.StoredBytes + added,
+                    Question = null,
+                    // The answer resolves the effect. If the step is still in doubt, its worker reports that again.
+                    InDoubt = s.InDoubt && !IsDoubt(answer.QuestionId),
+                }
+        );
+        Record(HistoryEvents.QuestionAnswered, step.Id, step.Attempt, [("question", answer.QuestionId), ("by", answer.AnsweredBy)]);
+        Dispatch(step.Id);
+        Advance();
+    }
+
+    private static bool IsDoubt(string questionId) =>
+        questionId.StartsWith(Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal);
+}
