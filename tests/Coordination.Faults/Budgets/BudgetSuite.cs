@@ -43,7 +43,17 @@ public sealed class BudgetSuite(BudgetSettings settings, Action<string> tell)
         }
         catch (TimeoutException late)
         {
-            violations.Add(new("I-18", $"{late.Message} See {fleet.Logs}."));
+            var (runs, claims, calls) = (
+                await fleet.CountAsync("run WHERE ended_at IS NOT NULL", ct),
+                await fleet.CountAsync("step_claim WHERE state = 'open'", ct),
+                await fleet.CountAsync("spend WHERE NOT settled", ct)
+            );
+            violations.Add(
+                new(
+                    "I-18",
+                    $"{late.Message} {runs} runs have ended, {claims} claims are open, {calls} calls are not settled. See {fleet.Logs}."
+                )
+            );
         }
 
         Tell("the work has ended");

@@ -12,7 +12,7 @@ public sealed class When_locks_are_mistyped
     [InlineData("records put a -", "1", "'--if-version' is required")]
     [InlineData("records put a - --if-version 1.5", "1", "0 for a new record")]
     [InlineData("records put a - --if-version 0", "{\n'a': 1}", "standard input is not JSON: line 2")]
-    [InlineData("records put a - --if-version 0", """{"a":1,"a":2}""", "has a member twice")]
+    [InlineData("records put a - --if-version 0", """{"a":1,"a":2}""", "with unique members")]
     [InlineData("submit - --priority urgent", "", "'urgent' not recognized")]
     [InlineData("submit -", """{"name":"a","steps":[{"id":"a","agentType":"b","locks":["x",""]}]}""", "plan.steps[0].locks[1]")]
     [InlineData("submit -", """{"name":"a","steps":[{"id":"a","agentType":"b","records":["x/{id}"]}]}""", "plan.steps[0].records[0]")]

@@ -199,14 +199,7 @@ public abstract class When_people_are_kept_to_tenants
             },
             ct
         );
-        await host.UntilAsync(
-            $"runs?q=id:{run:N}",
-            page =>
-                page.GetProperty("rows") is var rows
-                && rows.GetArrayLength() == 1
-                && rows[0].GetProperty("waitKind").GetString() == "person",
-            "viewer,of:*"
-        );
+        await host.UntilAsync($"runs?q=id:{run:N}+waits:person", page => page.GetProperty("rows").GetArrayLength() == 1, "viewer,of:*");
         return run;
     }
 

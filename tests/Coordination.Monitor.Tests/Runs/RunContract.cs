@@ -34,7 +34,8 @@ public abstract class RunContract
         var good = await host.RunAsync(Plans.Review("ticket"), new SubmitOptions { Requester = "billing", BusinessScope = "order 7" });
         var bad = await host.RunAsync(Plans.Review("patch", code: "fail"), new SubmitOptions { Requester = "support" });
         var open = await host.Runs.SubmitAsync(Plans.Review("patch", review: "ask"), new SubmitOptions { Requester = "support" });
-        await host.ListedAsync(open, row => Text(row, "waitKind") == "person");
+        // A row shows its wait a moment before the search knows it.
+        await host.UntilAsync("runs?q=waits:person", page => page.GetProperty("rows").GetArrayLength() == 1);
         await Finds("status:completed", good);
         await Finds("status:failed,completed", good, bad);
         await Finds("-status:completed", bad, open);
