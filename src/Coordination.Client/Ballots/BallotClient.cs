@@ -51,6 +51,7 @@ public sealed class BallotClient
             DeadlineMs = request.Deadline is { } time ? (long)time.TotalMilliseconds : null,
             Requester = request.Requester ?? ThisProgram,
         };
+        await CurrentStep.FlushAsync();
         await SendAsync(message, request.Tenant, cancellationToken);
         return message.BallotId;
     }

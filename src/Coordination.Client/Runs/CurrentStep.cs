@@ -15,6 +15,9 @@ internal static class CurrentStep
         set => Current.Value = value;
     }
 
+    /// <inheritdoc cref="StepCaller.FlushAsync"/>
+    public static Task FlushAsync() => Value?.FlushAsync() ?? Task.CompletedTask;
+
     /// <summary>Returns the named tenant, or else the current step's tenant, or else the default tenant.</summary>
     /// <exception cref="ArgumentException">The name is invalid. The message would become a dead letter, and the caller would not notice.</exception>
     public static string TenantOf(string? named)
@@ -38,6 +41,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
 {
     /// <summary>Returns the key of the effect inside which the calling code runs, if any.</summary>
     public Func<string?> CurrentEffect { get; init; } = () => null;
+
+    /// <summary>Commits the times, ids and random numbers that the step has taken. A submission may contain them, and a replay must make the same one.</summary>
+    public Func<Task> FlushAsync { get; init; } = () => Task.CompletedTask;
 
     public RunOrigin Origin =>
         new()

@@ -20,6 +20,7 @@ internal sealed class RunSubmissions(
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options, CancellationToken cancellationToken)
     {
         var (submission, envelope) = Prepare(plan, options);
+        await CurrentStep.FlushAsync();
         if (options?.RunId is not null)
         {
             await FindEarlierAsync(submission.Message, within: null, cancellationToken);
@@ -42,6 +43,12 @@ internal sealed class RunSubmissions(
         if (ContractReader.Check(run) is [var problem, ..])
         {
             throw new ArgumentException(problem.Message, nameof(options));
+        }
+
+        // An embedded database has one writer, and the application's transaction may be that writer.
+        if (!units.Dialect.IsEmbedded)
+        {
+            await CurrentStep.FlushAsync();
         }
 
         var message = ContractOutgoing.To(Wire.RunsEndpoint, run, envelope);

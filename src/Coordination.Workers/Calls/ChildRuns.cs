@@ -33,7 +33,11 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
             end =
                 await suspension.Activity.TrackAsync(
                     $"{id}",
-                    () => runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken)
+                    async () =>
+                    {
+                        await step.FlushAsync();
+                        return await runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken);
+                    }
                 ) ?? await EndBeforeIdleAsync(id, name, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)

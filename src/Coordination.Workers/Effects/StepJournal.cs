@@ -3,13 +3,16 @@ using System.Diagnostics;
 namespace Coordination.Workers;
 
 /// <summary>
-/// The step's journal as one attempt writes it. Values that the agent takes from its context are buffered and written with the next record, because
-/// nothing external can depend on them before that.
+/// The step's journal as one attempt writes it. Values that the agent takes from its context are buffered and written with the next record or before
+/// the next submission, because nothing external can depend on them before that.
 /// </summary>
 internal sealed class StepJournal(SessionSettings settings, IEffectJournal journal)
 {
     private readonly Lock gate = new();
     private readonly List<JournalRecord> waiting = [];
+
+    /// <summary>The appends in flight that have taken buffered records.</summary>
+    private readonly List<Task> carrying = [];
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;
@@ -40,32 +43,42 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         }
     }
 
-    public async Task<AppendResult> AppendAsync(JournalRecord record, EffectChange? change = null)
+    public Task<AppendResult> AppendAsync(JournalRecord record, EffectChange? change = null) => WriteAsync([record], change);
+
+    /// <summary>Writes the buffered records, on which a reply or a submission may depend. Waits for parallel appends that carry some of them.</summary>
+    public async Task FlushAsync()
     {
-        var before = Take();
+        Task others;
+        lock (gate)
+        {
+            others = Task.WhenAll(carrying);
+        }
+
+        await others;
+        await WriteAsync([], change: null);
+    }
+
+    private async Task<AppendResult> WriteAsync(JournalRecord[] records, EffectChange? change)
+    {
+        var (before, written) = Take();
         var result = AppendResult.Changed;
         try
         {
-            return result = await journal.AppendAsync([.. before, record], change);
+            return result =
+                before.Count + records.Length == 0 ? AppendResult.Stored : await journal.AppendAsync([.. before, .. records], change);
         }
         finally
         {
-            if (result != AppendResult.Stored)
+            if (written is not null)
             {
                 lock (gate)
                 {
-                    waiting.InsertRange(0, before);
+                    waiting.InsertRange(0, result == AppendResult.Stored ? [] : before);
+                    carrying.Remove(written.Task);
                 }
-            }
-        }
-    }
 
-    /// <summary>Writes the buffered records, which the step's reply may depend on.</summary>
-    public async Task FlushAsync()
-    {
-        if (Take() is { Count: > 0 } records)
-        {
-            await journal.AppendAsync(records, null);
+                written.SetResult();
+            }
         }
     }
 
@@ -97,13 +110,20 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <summary>Hides text that reveals a voter's opinion: people can read the journal's view, and votes are sealed until the ballot closes.</summary>
     public string Sealed(string words) => settings.Command is not VoteCommand ? words : "sealed";
 
-    private List<JournalRecord> Take()
+    private (List<JournalRecord> Records, TaskCompletionSource? Written) Take()
     {
         lock (gate)
         {
+            if (waiting.Count == 0)
+            {
+                return ([], null);
+            }
+
             List<JournalRecord> taken = [.. waiting];
             waiting.Clear();
-            return taken;
+            var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            carrying.Add(written.Task);
+            return (taken, written);
         }
     }
 

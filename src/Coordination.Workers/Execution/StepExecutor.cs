@@ -43,7 +43,11 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         CurrentStep.Value =
             command is VoteCommand
                 ? null
-                : new StepCaller(command.RunId, command.StepId, agent.Type, envelope) { CurrentEffect = () => EffectScope.Current?.Key };
+                : new StepCaller(command.RunId, command.StepId, agent.Type, envelope)
+                {
+                    CurrentEffect = () => EffectScope.Current?.Key,
+                    FlushAsync = () => effects?.FlushAsync() ?? Task.CompletedTask,
+                };
         var context = new StepContext(progress)
         {
             Calls =
