@@ -62,6 +62,18 @@ internal sealed partial class ClaimStore
     )
     {
         var askedAt = time.GetTimestamp();
+        if (which == Waiting.Free && !sql.IsEmbedded)
+        {
+            return await turns.PickAsync(
+                units,
+                agent.Type,
+                limit,
+                (TakeInTurn, [Owner, Ttl]),
+                row => Read(row, askedAt),
+                cancellationToken
+            );
+        }
+
         await using var work = units.Create();
         var claims =
             which == Waiting.Free

@@ -17,7 +17,7 @@ internal sealed class FairTurns
 
     private readonly ConcurrentDictionary<string, Cursors> types = new(StringComparer.Ordinal);
 
-    /// <summary>Picks up to <paramref name="limit"/> rows. A backlog with one lane takes one statement; otherwise each turn takes one.</summary>
+    /// <summary>Picks up to <paramref name="limit"/> rows in a transaction. A backlog with one lane takes one statement; otherwise each turn takes one.</summary>
     /// <param name="work">The unit of work.</param>
     /// <param name="agentType">The agent type whose steps wait.</param>
     /// <param name="limit">How many steps can start.</param>
@@ -33,36 +33,77 @@ internal sealed class FairTurns
         CancellationToken cancellationToken
     )
     {
-        var cursors = types.GetOrAdd(agentType, _ => new Cursors());
-        var share = ((limit - 1) / Round) + 1;
         var picked = new List<T>();
-        while (picked.Count < limit)
+        var isMixed = true;
+        while (isMixed && picked.Count < limit)
         {
-            var rows = await work.QueryAsync(
-                new Statement(
-                    take.Text,
-                    [
-                        ("agent", agentType, ColumnKind.Text),
-                        ("limit", limit - picked.Count, ColumnKind.Int32),
-                        ("share", Math.Min(share, limit - picked.Count), ColumnKind.Int32),
-                        .. cursors.Parameters(),
-                        .. take.Values,
-                    ]
-                ),
-                row => (Value: read(row), Lane: ReadLane(row, row.FieldCount - 4), How: (Picked)row.GetInt32(row.FieldCount - 1)),
-                cancellationToken
-            );
-            picked.AddRange(rows.Select(row => row.Value));
-            if (rows is not [{ How: not Picked.FromOnlyLane } first, ..])
-            {
-                break;
-            }
-
-            cursors.Advance(first.How == Picked.InTurn ? first.Lane : null);
+            var turn = Next(agentType, limit, limit - picked.Count, take);
+            isMixed = Note(agentType, await work.QueryAsync(turn, row => Read(row, read), cancellationToken), picked);
         }
 
         return picked;
     }
+
+    /// <summary>
+    /// Picks in autocommit, which spares the statements that begin and end a transaction. A turn that fails does not undo those before it, so their rows
+    /// are returned. Only PostgreSQL can write in a query.
+    /// </summary>
+    public async ValueTask<IReadOnlyList<T>> PickAsync<T>(
+        IUnitOfWorkFactory units,
+        string agentType,
+        int limit,
+        (string Text, StatementParameter[] Values) take,
+        Func<DbDataReader, T> read,
+        CancellationToken cancellationToken
+    )
+    {
+        var picked = new List<T>();
+        var isMixed = true;
+        try
+        {
+            while (isMixed && picked.Count < limit)
+            {
+                var turn = Next(agentType, limit, limit - picked.Count, take);
+                cancellationToken.ThrowIfCancellationRequested();
+                // A statement that is cancelled may commit all the same, and its claims would have no attempt until their leases expire.
+                isMixed = Note(agentType, await units.QueryAsync(turn, row => Read(row, read), CancellationToken.None), picked);
+            }
+        }
+        catch (Exception) when (picked.Count > 0)
+        {
+            // If the cause lasts, the caller's next pick reports it.
+        }
+
+        return picked;
+    }
+
+    private Statement Next(string agentType, int limit, int left, (string Text, StatementParameter[] Values) take) =>
+        new(
+            take.Text,
+            [
+                ("agent", agentType, ColumnKind.Text),
+                ("limit", left, ColumnKind.Int32),
+                ("share", Math.Min(((limit - 1) / Round) + 1, left), ColumnKind.Int32),
+                .. types.GetOrAdd(agentType, _ => new Cursors()).Parameters(),
+                .. take.Values,
+            ]
+        );
+
+    /// <summary>Adds the rows of a turn and advances the cursors. Returns true if other lanes may have rows too.</summary>
+    private bool Note<T>(string agentType, IReadOnlyList<(T Value, Lane Lane, Picked How)> rows, List<T> picked)
+    {
+        picked.AddRange(rows.Select(row => row.Value));
+        if (rows is not [{ How: not Picked.FromOnlyLane } first, ..])
+        {
+            return false;
+        }
+
+        types[agentType].Advance(first.How == Picked.InTurn ? first.Lane : null);
+        return true;
+    }
+
+    private static (T Value, Lane Lane, Picked How) Read<T>(DbDataReader row, Func<DbDataReader, T> read) =>
+        (read(row), ReadLane(row, row.FieldCount - 4), (Picked)row.GetInt32(row.FieldCount - 1));
 
     private static Lane ReadLane(DbDataReader row, int at) => new(row.GetInt32(at), row.GetString(at + 1), row.GetString(at + 2));
 

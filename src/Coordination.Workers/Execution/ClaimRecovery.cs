@@ -25,6 +25,7 @@ internal sealed class ClaimRecovery(
 {
     private const int CleanBatch = 1_000;
     private const int MostDoublings = 4;
+    private const int PicksPerCount = 16;
     private static readonly TimeSpan CleanEvery = TimeSpan.FromMinutes(10);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -114,7 +115,14 @@ internal sealed class ClaimRecovery(
         agent.Slots.AreRefilled = true;
         try
         {
-            while (await RecoverOnceAsync(agent, cancellationToken)) { }
+            // Behind a backlog, a pick that comes up short tells as much as a count before every pick.
+            var more = await RecoverOnceAsync(agent, cancellationToken);
+            for (var picks = 1; more; picks++)
+            {
+                more =
+                    (agent.Slots.AreBehind && picks % PicksPerCount != 0 && await TakeAsync(agent, agent.Slots.Count, cancellationToken))
+                    || await RecoverOnceAsync(agent, cancellationToken);
+            }
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -135,11 +143,12 @@ internal sealed class ClaimRecovery(
     {
         var available = await claims.CountAvailableAsync(agent, agent.Slots.Count, cancellationToken);
         agent.Slots.AreBehind = available > agent.Slots.Free;
-        if (available == 0)
-        {
-            return false;
-        }
+        return available > 0 && await TakeAsync(agent, available, cancellationToken);
+    }
 
+    /// <summary>Waits for a slot and starts up to <paramref name="available"/> claims. True when every slot that was free has one.</summary>
+    private async Task<bool> TakeAsync(AgentRegistration agent, int available, CancellationToken cancellationToken)
+    {
         await agent.Slots.WaitAsync(cancellationToken);
         var taken = 1;
         while (taken < available && agent.Slots.TryTake())
