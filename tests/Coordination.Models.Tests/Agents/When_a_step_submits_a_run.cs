@@ -1,3 +1,5 @@
+using Coordination.Workers;
+
 namespace Coordination.Models.Tests.Agents;
 
 [Trait("req", "WAL-04")]
