@@ -14,7 +14,7 @@ internal sealed class EffectCalls(
     Suspension suspension
 )
 {
-    /// <summary>The maximum size of arguments that the journal stores, in bytes.</summary>
+    /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
     public const int MostArgs = 64 * 1024;
 
     private readonly DecisionGate decisions = new(journal, failures);
@@ -182,7 +182,10 @@ internal sealed class EffectCalls(
     private JournalRecord Intention(EffectIntent intent) =>
         journal.Record(JournalKind.Intent, intent) with
         {
-            Args = intent.Args.Length <= MostArgs ? intent.Args : null,
+            Args =
+                ledger.Prompts is { } prompts && intent.Prompt is { } prompt ? prompts.Write(intent.Args, prompt.Value)
+                : intent.Args.Length <= MostArgs ? intent.Args
+                : null,
             CallScopes = intent.CallScopes,
             // Marks the intent of a paid tool for the ledger.
             CostMicroUsd = intent.Tool.MostCostUsd is null ? null : 0,

@@ -40,6 +40,9 @@ internal sealed record EffectIntent
     /// <summary>What a model is asked for; null for a tool.</summary>
     public ModelCall? Model { get; init; }
 
+    /// <summary>The prompt of a model call. It is built only if the journal keeps it.</summary>
+    public Lazy<PromptPart[]>? Prompt { get; init; }
+
     /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>
     public CancellationToken Cancellation { get; init; }
 

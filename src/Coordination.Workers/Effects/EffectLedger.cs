@@ -26,6 +26,9 @@ internal sealed class EffectLedger(
     /// <summary>The journal as this attempt found it.</summary>
     public IReadOnlyList<JournalRecord> Resumed { get; private set; } = [];
 
+    /// <summary>Knows the prompts that the journal has; null unless the agent keeps prompts.</summary>
+    public PromptWriter? Prompts { get; } = settings.KeepPrompts ? new() : null;
+
     /// <summary>Whether any side effect of this step has an unknown outcome.</summary>
     public bool HasDoubt
     {
@@ -58,6 +61,11 @@ internal sealed class EffectLedger(
         lock (gate)
         {
             states = EffectHistory.Of(records);
+        }
+
+        foreach (var record in records)
+        {
+            Prompts?.Committed(record);
         }
 
         values.Replay(records);
@@ -132,6 +140,7 @@ internal sealed class EffectLedger(
 
     private void Remember(JournalRecord record)
     {
+        Prompts?.Committed(record);
         EffectState state;
         lock (gate)
         {

@@ -296,13 +296,10 @@ internal sealed class EffectSession
     /// <inheritdoc cref="SessionSettings.Spending"/>
     public IStepBudget? Spending => settings.Spending;
 
-    /// <summary>Whether the journal stores prompts.</summary>
-    public bool KeepsPrompts => settings.KeepPrompts;
-
     /// <summary>Builds the intent of a model call.</summary>
     /// <param name="key">From <see cref="ModelKeys"/>.</param>
     /// <param name="backend">The backend, for the retry budget.</param>
-    /// <param name="asked">The <see cref="ModelAddress"/>, and the prompt if prompts are stored.</param>
+    /// <param name="asked">The <see cref="ModelAddress"/>, and why a fallback is asked.</param>
     public EffectIntent ModelIntent(ModelKey key, string backend, byte[] asked) =>
         // Repeating a model call is harmless but costs money, so it has an intent, but no effect row to exclude other workers.
         new()

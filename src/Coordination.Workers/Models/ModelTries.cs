@@ -40,7 +40,8 @@ internal sealed class ModelTries(
                     key,
                     route,
                     next + 1 < usable.Count,
-                    ArgumentsOf(route, cause, basic),
+                    ArgumentsOf(route, cause),
+                    new(() => PromptHash.Parts(basic, options)),
                     cancellationToken
                 );
                 Answered(response, session.Find(key.Value)?.Args, usable, isFresh);
@@ -90,6 +91,7 @@ internal sealed class ModelTries(
         ModelRoute route,
         bool hasFallback,
         byte[] arguments,
+        Lazy<PromptPart[]> parts,
         CancellationToken cancellationToken
     )
     {
@@ -97,6 +99,7 @@ internal sealed class ModelTries(
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
             Cancellation = cancellationToken,
+            Prompt = parts,
             Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(prompt, options))
             {
                 Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
@@ -158,8 +161,8 @@ internal sealed class ModelTries(
         return LegacyPrompts.Find(prompt, asked, session.Resumed, hash => session.ModelKeys.TakeRecorded(hash, [to], legacyOnly: true));
     }
 
-    /// <summary>Builds the intent's arguments. The address comes first and stays even if the prompt is too long, because stops match on it.</summary>
-    private byte[] ArgumentsOf(ModelRoute route, string? cause, JsonObject basic)
+    /// <summary>Builds the intent's arguments. <see cref="PromptWriter"/> adds the prompt.</summary>
+    private byte[] ArgumentsOf(ModelRoute route, string? cause)
     {
         var args = route.To.ToJson();
         if (route.Index > 0)
@@ -167,14 +170,7 @@ internal sealed class ModelTries(
             args[Cause] = Text.Bounded(cause ?? "", 300);
         }
 
-        var address = JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);
-        if (!session.KeepsPrompts)
-        {
-            return address;
-        }
-
-        args["prompt"] = basic.Parent is null ? basic : basic.DeepClone();
-        return JsonSerializer.SerializeToUtf8Bytes(args) is { Length: <= EffectCalls.MostArgs } whole ? whole : address;
+        return JsonSerializer.SerializeToUtf8Bytes(args, AgentJson.Options);
     }
 
     /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>

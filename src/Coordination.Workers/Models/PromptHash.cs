@@ -9,7 +9,9 @@ namespace Coordination.Workers;
 /// <summary>What identifies a prompt in the journal. Changing anything here makes resumed steps ask their models again.</summary>
 internal static class PromptHash
 {
-    /// <summary>The messages and the main options. It is also what <see cref="AgentOptions.KeepPrompts"/> keeps.</summary>
+    private static readonly JsonSerializerOptions Compact = new() { Encoder = AgentJson.Options.Encoder };
+
+    /// <summary>The messages and the main options.</summary>
     public static JsonObject Basic(IList<ChatMessage> prompt, ChatOptions? options)
     {
         var messages = JsonSerializer.SerializeToNode(prompt, ChatJson.Options)!.AsArray();
@@ -48,6 +50,18 @@ internal static class PromptHash
         }
 
         return Hash(whole);
+    }
+
+    /// <summary>What <see cref="AgentOptions.KeepPrompts"/> keeps: everything that the hash covers.</summary>
+    public static PromptPart[] Parts(JsonObject basic, ChatOptions? options)
+    {
+        var whole = WithFurther(basic, options);
+        if (options?.ConversationId is { } conversation)
+        {
+            whole["conversation"] = conversation;
+        }
+
+        return KeptPrompts.PartsOf(JsonSerializer.SerializeToElement(whole, Compact));
     }
 
     /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>

@@ -209,7 +209,7 @@ public sealed class A_model_asked_by_a_step
         System.Text.Encoding.UTF8.GetString(intent.Args!).Contains("How much?", StringComparison.Ordinal).ShouldBe(keep);
     }
 
-    private static SessionSettings Settings(long tokenBudget) =>
+    internal static SessionSettings Settings(long tokenBudget) =>
         new()
         {
             Command = ExecuteCommand.From(WorkerNode.Order("one")),
