@@ -44,7 +44,8 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
             cancellationToken
         );
 
-    private JournalRecord Read(DbDataReader row)
+    /// <summary>Reads a row that has the <see cref="Columns"/>.</summary>
+    public JournalRecord Read(DbDataReader row)
     {
         string? Words(int column) => row.IsDBNull(column) ? null : row.GetString(column);
         byte[]? Bytes(int column) => row.IsDBNull(column) ? null : row.GetFieldValue<byte[]>(column);

@@ -11,7 +11,7 @@ namespace Coordination.Host.Runs;
 internal static class RunsCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("runs", "Show, watch, cancel, compensate, resubmit and answer runs.")
+        new("runs", "Show, watch, cancel, compensate, resubmit, answer and export runs.")
         {
             List(terminal),
             Show(terminal),
@@ -20,6 +20,7 @@ internal static class RunsCommand
             Undo(terminal),
             AgainCommand.Build(terminal),
             Answer(terminal),
+            ExportCommand.Build(terminal),
         };
 
     public static Argument<string> RunId()

@@ -68,6 +68,8 @@ internal sealed class Office : IAsyncDisposable
 
     public AgentTypeReads Agents => services.GetRequiredService<AgentTypeReads>();
 
+    public RunExporter Exporter => services.GetRequiredService<RunExporter>();
+
     public AuditReads Audit => services.GetRequiredService<AuditReads>();
 
     public IDeadLetters DeadLetters => services.GetRequiredService<IDeadLetters>();

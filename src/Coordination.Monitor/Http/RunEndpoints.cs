@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
@@ -153,6 +154,16 @@ internal static class RunEndpoints
         );
         run.MapGet("/steps/{step}/contents", ContentsAsync).Requires(MonitorRole.PayloadReader);
         run.MapGet("/export", ExportAsync);
+        run.MapGet(
+                "/recording",
+                async (Guid id, string? step, HttpContext context, RunExporter exporter, CancellationToken stop) =>
+                {
+                    var recording = await exporter.ExportAsync(id, step, Admission.Of(context), stop);
+                    context.Response.Headers.ContentDisposition = $"attachment; filename=\"replay-{recording.RunId}.json\"";
+                    return Answer.Of(RecordingFile.Of(recording));
+                }
+            )
+            .Requires(MonitorRole.PayloadReader);
 
         api.MapGet(
                 "/runs/compare",

@@ -12,6 +12,7 @@ internal static class RunReadsRegistration
         services.AddSingleton<RunWaitReads>();
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<RunResolve>();
+        services.AddSingleton<RunExporter>();
         services.AddSingleton<LiveFeed>();
         services.AddSingleton<LiveProbes>();
         services.AddHostedService<LiveWatch>();

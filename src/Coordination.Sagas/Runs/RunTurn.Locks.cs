@@ -72,7 +72,7 @@ internal sealed partial class RunTurn
         }
         if (RecordTable.Fault(records.Select(one => (one.Key, one.Value.Value))) is { } fault)
             return RefuseLocks(id, undo, ReasonCode.ContractInvalid, fault);
-        var hold = Grant(id, request, plan[id].HoldMs) with { FirstAttempt = At(id).Attempt + 1 };
+        var hold = Grant(id, request, plan[id].HoldMs, RecordVersions.Write(records)) with { FirstAttempt = At(id).Attempt + 1 };
         Update(id, s => s with { Locks = hold, Records = records.Count == 0 ? null : records });
         return true;
     }
@@ -125,9 +125,9 @@ internal sealed partial class RunTurn
         BeginSuspension(id, WaitReason.Lock, Text.Bounded(LockNames.Describe(request.Names), 500), remainingMs: null, status);
     }
 
-    private LockHold Grant(string? stepId, LockHold request, long? holdMs)
+    private LockHold Grant(string? stepId, LockHold request, long? holdMs, string? records = null)
     {
-        Record(HistoryEvents.LockGranted, stepId, data: [("locks", Listed(request)), ("lockWaitMs", Since(request.AskedAt))]);
+        Record(HistoryEvents.LockGranted, stepId, data: [("locks", Listed(request)), ("lockWaitMs", Since(request.AskedAt)), (RecordVersions.Member, records)]);
         return request with
         {
             GrantedAt = context.Now,

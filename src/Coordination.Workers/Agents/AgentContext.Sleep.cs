@@ -43,12 +43,12 @@ public abstract partial class AgentContext
         try
         {
             var (sleep, result) = (SleepAsync(limit, race.Token), wait(race.Token));
-            if (Kept<bool?>($"in time:{name}", null) is not { } inTime)
+            if (Kept<bool?>(Checkpoints.TimeoutPrefix + name, null) is not { } inTime)
             {
                 inTime = await Task.WhenAny(result, sleep) == result;
                 cancellationToken.ThrowIfCancellationRequested();
                 // Throws if a suspension has ended the race.
-                await KeepAsync($"in time:{name}", inTime);
+                await KeepAsync(Checkpoints.TimeoutPrefix + name, inTime);
             }
 
             return inTime ? await result : throw new TimeoutException($"'{name}' did not end within {limit}.");

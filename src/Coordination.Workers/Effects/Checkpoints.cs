@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
 internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
 {
+    public const string TimeoutPrefix = "in time:";
+
     private const string Prefix = "kept:";
     private const int MostName = 100;
     private const int MostBytes = 64 * 1024;
@@ -31,6 +33,12 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
         await journal.AppendAsync(journal.Decision(Prefix + name, "") with { Result = json });
         values[name] = json;
     }
+
+    /// <summary>Whether the record is a checkpoint of the agent's own. The winner of a timeout is stored like one.</summary>
+    public static bool IsAgents(JournalRecord record) =>
+        record is { Kind: JournalKind.Decision, Key: null, Tool: { } tool }
+        && tool.StartsWith(Prefix, StringComparison.Ordinal)
+        && !tool.StartsWith(Prefix + TimeoutPrefix, StringComparison.Ordinal);
 
     public T Find<T>(string name, T otherwise) =>
         values.TryGetValue(name, out var json) ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)! : otherwise;

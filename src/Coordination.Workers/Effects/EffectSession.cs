@@ -33,7 +33,7 @@ internal sealed class EffectSession
         Kept = new Checkpoints(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
         ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Fallbacks, Failures);
-        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]));
+        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"])) { IsOffline = settings.Offline is not null };
         calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
@@ -207,7 +207,9 @@ internal sealed class EffectSession
             cancellationToken.ThrowIfCancellationRequested();
             Suspension.ThrowIfRaised();
             var known = ledger.Find(intent.Key);
-            switch (EffectRules.Next(known, intent, probe is not null, journal.Now))
+            var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
+            settings.Offline?.Admit(intent, known, move);
+            switch (move)
             {
                 case EffectMove.Replay:
                     if (found)

@@ -1,10 +1,10 @@
 namespace Coordination.Workers;
 
 /// <summary>An in-memory journal for tests, from which a later attempt can replay.</summary>
-internal sealed class MemoryJournal(TimeProvider time) : IEffectJournal
+internal sealed class MemoryJournal(TimeProvider time, IEnumerable<JournalRecord>? earlier = null) : IEffectJournal
 {
     private readonly Lock gate = new();
-    private readonly List<JournalRecord> records = [];
+    private readonly List<JournalRecord> records = [.. earlier ?? []];
     private readonly Dictionary<Guid, string> uses = [];
 
     /// <summary>Returns the stop that pauses the call; null if the call may start.</summary>

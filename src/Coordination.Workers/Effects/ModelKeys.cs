@@ -19,6 +19,9 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     /// <summary>The calls that have ended without a response in this attempt. Sending the same prompt to the same model continues such a call.</summary>
     private readonly Dictionary<string, ModelAddress> unanswered = new(StringComparer.Ordinal);
 
+    /// <summary>In an offline replay, a client that names no model stands for the recorded one, and endpoints do not count.</summary>
+    public bool IsOffline { get; init; }
+
     /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
     public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
 
@@ -100,9 +103,10 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         && ModelAddress.In(call.Args) is null or { IsLegacy: true };
 
     // The first release recorded no address.
-    private static bool IsSameModel(EffectState call, ModelAddress to) =>
-        ModelAddress.In(call.Args) is not { } asked || (asked.Model, asked.Provider) == (to.Model, to.Provider);
+    private bool IsSameModel(EffectState call, ModelAddress to) =>
+        ModelAddress.In(call.Args) is not { } asked
+        || (IsOffline ? (to.Model ?? asked.Model) == asked.Model : (asked.Model, asked.Provider) == (to.Model, to.Provider));
 
-    private static bool IsSameEndpoint(EffectState call, ModelAddress to) =>
-        ModelAddress.In(call.Args) is not { IsLegacy: false } asked || asked.Endpoint == to.Endpoint;
+    private bool IsSameEndpoint(EffectState call, ModelAddress to) =>
+        IsOffline || ModelAddress.In(call.Args) is not { IsLegacy: false } asked || asked.Endpoint == to.Endpoint;
 }

@@ -49,6 +49,9 @@ internal sealed record SessionSettings
     /// <summary>The last gates, which hold something that is shared with other attempts. Nothing waits between them and the intent.</summary>
     public IReadOnlyList<ICallGate> Gates { get; init; } = [];
 
+    /// <summary>Set while a test replays an exported step.</summary>
+    public IOfflineReplay? Offline { get; init; }
+
     /// <summary>Null in a test, where no backend limits calls.</summary>
     public BackendAccess? Backends { get; init; }
 

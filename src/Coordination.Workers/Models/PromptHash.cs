@@ -37,12 +37,7 @@ internal static class PromptHash
     /// <summary>The hash of everything that changes the answer. Of a failed tool call only the fact counts, not the library's wording.</summary>
     public static string Of(JsonObject basic, ChatOptions? options)
     {
-        var whole = WithFurther(basic, options);
-        foreach (var content in ContentsOf(whole).Where(content => ToolFailure.IsOne(content["result"])))
-        {
-            content["result"] = "failed";
-        }
-
+        var whole = AsHashed(WithFurther(basic, options));
         if (options?.ConversationId is { } conversation)
         {
             // The provider holds the earlier turns, so equal messages in two conversations are two prompts.
@@ -66,6 +61,17 @@ internal static class PromptHash
 
     /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>
     public static string OfMessages(IList<ChatMessage> prompt) => Hash(Basic(prompt, options: null));
+
+    /// <summary>Removes the wording of failed tool calls from the prompt, and returns it.</summary>
+    public static JsonObject AsHashed(JsonObject whole)
+    {
+        foreach (var content in ContentsOf(whole).Where(content => ToolFailure.IsOne(content["result"])))
+        {
+            content["result"] = "failed";
+        }
+
+        return whole;
+    }
 
     /// <summary>Tells the calls of parallel branches apart, at little cost.</summary>
     public static string OfLastText(IEnumerable<ChatMessage> prompt) => Digest.Of(prompt.LastOrDefault()?.Text ?? "");

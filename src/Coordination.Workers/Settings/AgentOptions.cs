@@ -47,7 +47,7 @@ public sealed class AgentOptions
     /// <summary>
     /// Stores the agent's prompts in the run's journal: each message once, and up to 1 MB of new messages per call. Users who may read payloads
     /// see them in the monitor. Off by default, because a prompt may reveal more than the run's input.
-    /// The model's responses are always stored.
+    /// It also stores the arguments of reads. The model's responses are always stored.
     /// </summary>
     public bool KeepPrompts { get; set; }
 

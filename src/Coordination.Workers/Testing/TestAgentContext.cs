@@ -10,6 +10,8 @@ namespace Coordination.Workers;
 /// <summary>A context for tests of agents: no database, no broker. Collects progress and takes prepared answers.</summary>
 public sealed partial class TestAgentContext : AgentContext
 {
+    private const string TestDefinition = "test";
+
     /// <summary>Lets the agent start all its child runs, also on a busy machine, before one that has not ended suspends the attempt.</summary>
     private static readonly TimeSpan WaitInPlace = TimeSpan.FromMilliseconds(300);
 
@@ -60,6 +62,11 @@ public sealed partial class TestAgentContext : AgentContext
 
     private async Task<TestAgentContext> NextAttemptAsync(IReadOnlyDictionary<string, JsonElement> answers)
     {
+        if (course is not null)
+        {
+            throw new InvalidOperationException("An exported step has no next attempt. Load the export again for another replay.");
+        }
+
         await Session.FlushAsync();
         var next = new TestAgentContext(journal)
         {
@@ -126,6 +133,7 @@ public sealed partial class TestAgentContext : AgentContext
     private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
     {
         Suspension.ThrowIfRaised();
+        course?.Starting(name, plan);
         lock (called)
         {
             if (called.TryGetValue(name, out var before) && PlanHash.Of(before) != PlanHash.Of(plan))
@@ -269,7 +277,8 @@ public sealed partial class TestAgentContext : AgentContext
                 },
                 AgentType = AgentType,
                 Tenant = Tenant,
-                Definition = "test",
+                Definition = TestDefinition,
+                Offline = course,
                 Epoch = 1,
                 Worker = "test",
                 Deadline = Deadline,

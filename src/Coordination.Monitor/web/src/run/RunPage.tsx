@@ -21,6 +21,7 @@ import { Facts, Page } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { costFacts } from '../ui/runCost'
 import { When } from '../ui/Time'
+import { ReplayExport } from './ReplayExport'
 import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Loading, View } from '../ui/View'
@@ -296,6 +297,7 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
               <Icon name="download" />
               Export
             </a>
+            <ReplayExport id={id} />
             <StopButton choices={runChoices(id)} why={detail.run.endedAt === null ? null : 'The run has ended.'} />
             {detail.actions
               .filter(offer => ofRun.has(offer.kind) || offer.kind === 'dead-letter.retry')

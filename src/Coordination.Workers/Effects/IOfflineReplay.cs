@@ -1,0 +1,8 @@
+namespace Coordination.Workers;
+
+/// <summary>Keeps an attempt to a recorded journal: no call and no probe is ever made.</summary>
+internal interface IOfflineReplay
+{
+    /// <summary>Returns if the journal alone can answer the request. Otherwise throws the recorded failure, or the difference from the recording.</summary>
+    void Admit(EffectIntent intent, EffectState? known, EffectMove move);
+}

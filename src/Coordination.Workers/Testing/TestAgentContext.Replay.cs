@@ -1,0 +1,157 @@
+using System.Runtime.ExceptionServices;
+using System.Text.Json;
+using Coordination.Contracts.V1;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+// Offline replay of an exported step.
+public sealed partial class TestAgentContext
+{
+    private RecordedCourse? course;
+    private bool isReplayed;
+
+    /// <summary>Stands for any model in a replay, so the test needs no provider and no key. It throws if a call reaches it.</summary>
+    public static IChatClient OfflineModel { get; } = new OfflineChatClient();
+
+    private RecordedCourse Course =>
+        course ?? throw new InvalidOperationException("This context has no recording. Create it with TestAgentContext.FromExport.");
+
+    /// <summary>
+    /// Loads a step from the file that <c>coordination runs export</c> has written. The context returns the recorded model answers, results, times, ids,
+    /// people's answers, child runs and shared records. It never makes a call: it throws <see cref="ReplayDivergedException"/> instead.
+    /// </summary>
+    /// <param name="path">The export file.</param>
+    /// <param name="stepId">The step's id in the plan.</param>
+    /// <param name="withCheckpoints">Starts with the checkpoints that the last attempt found. By default the agent starts without any and replays the whole step.</param>
+    /// <exception cref="InvalidDataException">The file is damaged, is no export, or has a newer format. The message says which.</exception>
+    /// <exception cref="ArgumentException">The file has no such step, or the step cannot be replayed.</exception>
+    public static TestAgentContext FromExport(string path, string stepId, bool withCheckpoints = false)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        ArgumentNullException.ThrowIfNull(stepId);
+        try
+        {
+            var run =
+                new FileInfo(path).Length <= RecordingFile.MaxFileBytes
+                    ? RecordingFile.Read(File.ReadAllText(path))
+                    : throw new InvalidDataException($"is not a run export: it is larger than {RecordingFile.MaxFileBytes >> 20} MB.");
+            var step =
+                run.Steps.FirstOrDefault(one => one.Id == stepId)
+                ?? throw new ArgumentException(
+                    $"The export of run {run.RunId} has no step '{stepId}'. Its steps: {string.Join(", ", run.Steps.Select(one => one.Id))}.",
+                    nameof(stepId)
+                );
+            return step.Unavailable is { } cause
+                ? throw new ArgumentException($"Step '{stepId}' cannot be replayed: {cause}.", nameof(stepId))
+                : Load(run, step, withCheckpoints);
+        }
+        catch (InvalidDataException refusal)
+        {
+            throw new InvalidDataException($"The file '{path}' {refusal.Message}", refusal.InnerException);
+        }
+        catch (Exception error) when (error is JsonException or FormatException)
+        {
+            throw new InvalidDataException($"The file '{path}' is damaged: a value of step '{stepId}' is not valid. {error.Message}", error);
+        }
+    }
+
+    /// <summary>Runs the agent with the recorded input, and returns its output. The agent's own exception passes through, as does the question of a step that was waiting.</summary>
+    /// <exception cref="ReplayDivergedException">The agent made a call that the recording lacks, or left one out. Catching it in the agent changes nothing.</exception>
+    public async Task<TOutput> ReplayAsync<TInput, TOutput>(IAgent<TInput, TOutput> agent, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(agent);
+        var input = Recorded<TInput>(Course.Step.Input, "input");
+        if (Interlocked.Exchange(ref isReplayed, true))
+        {
+            throw new InvalidOperationException("This context has replayed its step. Load the export again for another replay.");
+        }
+
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // On its own thread, because a loop that retries every exception may never yield.
+        var execution = Task.Run(() => agent.ExecuteAsync(input, this, stop.Token), CancellationToken.None);
+        if (await Task.WhenAny(execution, Suspension.Ignored).WaitAsync(cancellationToken) != execution)
+        {
+            await stop.CancelAsync();
+        }
+
+        Suspension.AgentReturned();
+        await Session.EndAsync();
+        if (Question is { } question)
+        {
+            Course.Asked(question);
+        }
+        else if (!IsSuspended && execution.IsCompletedSuccessfully)
+        {
+            Course.Returned();
+        }
+
+        if ((Course.Diverged ?? Suspension.Signal) is { } signal)
+        {
+            ExceptionDispatchInfo.Throw(signal);
+        }
+
+        var output = await execution;
+        return Session.Failures.Concealed is { } concealed ? throw concealed : output;
+    }
+
+    /// <summary>Returns the output of the exported step, to compare it with that of <see cref="ReplayAsync"/>.</summary>
+    /// <exception cref="InvalidOperationException">The recorded step did not complete.</exception>
+    public T RecordedOutput<T>() =>
+        Course.Step is { Output: null } step
+            ? throw new InvalidOperationException($"Step '{StepId}' has no recorded output: it is {step.Status}. {step.Failure}".TrimEnd())
+        : Course.Step.Output == "null" ? default!
+        : Recorded<T>(Course.Step.Output, "output");
+
+    private static T Recorded<T>(string? json, string root) =>
+        AgentValue.TryRead<T>(JsonElement.Parse(json ?? "null"), root, out var value, out var problem) ? value! : throw problem!;
+
+    private static TestAgentContext Load(RunRecording run, StepRecording step, bool withCheckpoints)
+    {
+        var all = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, TestDefinition)).ToList();
+        var lastWriter = all is [.., var last] && last.Attempt == step.Attempt ? (last.Attempt, last.Epoch) : default;
+        var records = all.FindAll(record => !Checkpoints.IsAgents(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter));
+        var journal = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
+        var context = new TestAgentContext(journal)
+        {
+            RunId = run.RunId,
+            StepId = step.Id,
+            Attempt = step.Attempt,
+            AgentType = step.AgentType,
+            Tenant = run.Tenant,
+            Decision = step.Decision,
+            FencingToken = step.IsLocked ? 1 : null,
+            Answers = step
+                .Questions.Where(one => one.Answer is not null)
+                .DistinctBy(one => one.Id)
+                .ToDictionary(one => one.Id, one => JsonElement.Parse(one.Answer!), StringComparer.Ordinal),
+        };
+        foreach (var record in step.Records)
+        {
+            var value = record.Value is null ? (JsonElement?)null : RecordTable.Parse(record.Value);
+            context.SharedRecords.Declare(record.Name, new RecordValue { Version = record.Version, Value = value });
+        }
+
+        foreach (var child in step.Children.Where(child => child.End is not null))
+        {
+            context.Runs[child.Name] = JsonSerializer.Deserialize<RunInfo>(child.End!, RecordingFile.Json)!;
+        }
+
+        context.course = new RecordedCourse(step, records, () => context.Session)
+        {
+            SkipsEarlierAttempts = withCheckpoints,
+            HasCheckpoints = all.Exists(Checkpoints.IsAgents),
+        };
+        // A journal in memory loads synchronously.
+        context.Session.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
+        return context;
+    }
+
+    /// <summary>Starts at the time of the recording, so that recorded sleeps lie ahead and new times fit the recorded ones.</summary>
+    private sealed class ClockFrom(DateTimeOffset start) : TimeProvider
+    {
+        private readonly TimeSpan behind = System.GetUtcNow() - start;
+
+        public override DateTimeOffset GetUtcNow() => System.GetUtcNow() - behind;
+    }
+}
