@@ -19,6 +19,7 @@ public static class ContractCatalog
         [
             submit,
             LockedSubmit,
+            Describe<SubmitRerun>(),
             Describe<RunAccepted>(),
             Describe<RunRejected>(),
             Describe<CancelRun>(),

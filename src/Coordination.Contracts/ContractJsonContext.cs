@@ -7,6 +7,7 @@ namespace Coordination.Contracts;
 /// <summary>Internal, so that generated members are no part of the public API. Options are those of <see cref="ContractJson"/>.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(SubmitRun))]
+[JsonSerializable(typeof(SubmitRerun))]
 [JsonSerializable(typeof(RunAccepted))]
 [JsonSerializable(typeof(RunRejected))]
 [JsonSerializable(typeof(CancelRun))]

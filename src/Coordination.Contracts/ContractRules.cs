@@ -17,6 +17,9 @@ public static class ContractRules
             case SubmitRun m:
                 RunRules.Check(m, findings);
                 break;
+            case SubmitRerun m:
+                RunRules.Check(m, findings);
+                break;
             case RunAccepted m:
                 RunRules.Check(m, findings);
                 break;

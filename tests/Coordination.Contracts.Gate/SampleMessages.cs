@@ -88,6 +88,27 @@ public static class SampleMessages
         yield return (rejected, rejected with { Problems = [problem, second] });
         var cancel = new CancelRun { RunId = Run, RequestedBy = "ada" };
         yield return (cancel, cancel with { Note = "Das Ticket wurde geschlossen – nicht mehr nötig.", Force = true });
+        var rerun = new SubmitRerun
+        {
+            RunId = Run,
+            SourceRunId = Guid.Parse("0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"),
+            FromStep = "reply",
+            RequestedBy = "ada",
+        };
+        yield return (
+            rerun,
+            rerun with
+            {
+                Outputs = new Dictionary<string, JsonElement> { ["classify"] = Json("""{"topic":"billing"}""") },
+                AllowRepeatedEffects = true,
+                Origin = new RunOrigin
+                {
+                    RunId = Guid.Parse("0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d56"),
+                    StepId = "review",
+                    EffectKey = "rerun-1",
+                },
+            }
+        );
         var undo = new UndoRun { RunId = Run, RequestedBy = "ada" };
         yield return (undo, undo with { Note = "Der Anbieter hat nichts gebucht." });
         yield return (

@@ -98,6 +98,19 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
             _ => 0,
         };
 
+    /// <summary>Returns the hashes of the stored values that the value refers to.</summary>
+    public static IEnumerable<string> HashesIn(JsonElement? value) =>
+        value switch
+        {
+            { ValueKind: JsonValueKind.Object } members => members
+                .EnumerateObject()
+                .SelectMany(member =>
+                    member.NameEquals(Member) && Of(members) is { } reference ? [reference.Hash] : HashesIn(member.Value)
+                ),
+            { ValueKind: JsonValueKind.Array } items => items.EnumerateArray().SelectMany(item => HashesIn(item)),
+            _ => [],
+        };
+
     public void WriteTo(Utf8JsonWriter writer)
     {
         writer.WriteStartObject();

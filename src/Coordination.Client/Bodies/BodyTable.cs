@@ -17,6 +17,22 @@ internal static class BodyTable
             ("hash", hash, ColumnKind.Text)
         );
 
+    /// <summary>Copies values to another run, so that they outlive their first run. Only a host may do this.</summary>
+    public static Statement Copy(SqlDialect sql, Guid sourceRunId, Guid runId, string[] hashes) =>
+        new(
+            $"""
+            INSERT INTO {sql.Table("stored_body")} (run_id, hash, piece, bytes, is_payload, stored_at)
+            SELECT @run, hash, piece, bytes, is_payload, {sql.Now} FROM {sql.Table("stored_body")} WHERE run_id = @source AND {sql.AnyOf(
+                "hash",
+                "@hashes"
+            )}
+            ON CONFLICT (run_id, hash, piece) DO NOTHING
+            """,
+            ("run", runId, ColumnKind.Uuid),
+            ("source", sourceRunId, ColumnKind.Uuid),
+            ("hashes", hashes, ColumnKind.Text)
+        );
+
     /// <summary>Stores consecutive pieces. Storing them again renews their timestamp, because orphaned pieces are deleted after some days.</summary>
     public static Statement Store(SqlDialect sql, Guid runId, string hash, (int Piece, byte[] Bytes)[] pieces, bool isPayload)
     {

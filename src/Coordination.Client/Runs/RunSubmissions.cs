@@ -15,7 +15,7 @@ internal sealed class RunSubmissions(
     BodyStore bodies
 )
 {
-    private static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
+    public static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
 
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options, CancellationToken cancellationToken)
     {

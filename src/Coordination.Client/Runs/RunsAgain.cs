@@ -5,7 +5,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-/// <summary>Resubmits a run's plan as a new run.</summary>
+/// <summary>Resubmits a run's plan as a new run, whole or from a step.</summary>
 internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelopes, BodyStore bodies)
 {
     /// <summary>Returns the id of a run's rerun. It is deterministic, so repeated requests create only one run.</summary>
@@ -14,7 +14,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
     /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope, the priority, the fairness key and the team that can see the run.</summary>
     /// <returns>The new run's id.</returns>
     /// <exception cref="ArgumentException">The run does not exist, or its plan's stored inputs are missing.</exception>
-    public async Task<Guid> SubmitAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
+    public async Task<Guid> SubmitAsync(IUnitOfWork work, Guid runId, string requestedBy, CancellationToken cancellationToken)
     {
         var again = IdOf(runId);
         var found = await units.QueryAsync(
@@ -60,7 +60,27 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             },
             sentBy: await SubmitterAsync(run.Watchers, cancellationToken)
         );
+        work.Execute(RerunTable.Link(units.Dialect, again, runId, fromStep: null, requestedBy));
         return again;
+    }
+
+    /// <summary>Adds a request to run again from a step to a unit of work. The host decides which steps are reused.</summary>
+    public async Task SubmitAsync(IUnitOfWork work, LightRerun rerun, string tenant, CancellationToken cancellationToken)
+    {
+        var (runId, step) = (rerun.Message.RunId, CurrentStep.Value);
+        await bodies.StoreAsync(runId, rerun.Bodies, isPayload: true, cancellationToken);
+        RunCommands.Send(
+            work,
+            rerun.Message with
+            {
+                Origin = step?.Cause.Tenant == tenant ? step.Origin : null,
+            },
+            envelopes.Root(runId, tenant) with
+            {
+                RunId = runId,
+                CausationId = step?.Cause.MessageId,
+            }
+        );
     }
 
     /// <summary>Returns the first team that submitted the run or one of its ancestors; null if there is none or the team no longer exists.</summary>

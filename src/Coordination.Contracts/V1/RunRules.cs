@@ -22,18 +22,38 @@ internal static class RunRules
             }
         }
 
-        if (message.Origin is { } origin)
-        {
-            findings.Id("origin.runId", origin.RunId);
-            findings.StepId("origin.stepId", origin.StepId);
-            if (origin.EffectKey is { } key)
-            {
-                findings.Text("origin.effectKey", key, 100);
-            }
-        }
-
+        Origin(message.Origin, findings);
         Turn(message.Priority, message.FairnessKey, findings);
         PlanRules.Check("plan", message.Plan, findings);
+    }
+
+    public static void Check(SubmitRerun message, Findings findings)
+    {
+        findings.Id("runId", message.RunId);
+        findings.Id("sourceRunId", message.SourceRunId);
+        findings.StepId("fromStep", message.FromStep);
+        findings.Text("requestedBy", message.RequestedBy, Bounds.PartyLength);
+        if (message.Outputs is { } outputs)
+        {
+            findings.Outputs("outputs", outputs);
+        }
+
+        Origin(message.Origin, findings);
+    }
+
+    private static void Origin(RunOrigin? origin, Findings findings)
+    {
+        if (origin is null)
+        {
+            return;
+        }
+
+        findings.Id("origin.runId", origin.RunId);
+        findings.StepId("origin.stepId", origin.StepId);
+        if (origin.EffectKey is { } key)
+        {
+            findings.Text("origin.effectKey", key, 100);
+        }
     }
 
     /// <summary>Checks the members that decide whose turn it is when steps wait for a slot.</summary>

@@ -47,6 +47,7 @@ internal static class RunPrinter
             output.Line(
                 $"{(parent.Call is null ? "submitted by" : "called by   ")} {parent.Name}, step {parent.StepId}, run {parent.RunId}: {parent.Status}"
             );
+        AgainCommand.Print(details.Rerun, output);
         if (run.FailedStep is not null)
             output.Line($"failed at    {run.FailedStep}");
         if (Words(run.Compensated) is { } undone)

@@ -111,6 +111,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>Who had the run undone after its end, and why.</summary>
     public RunCancel? Undo { get; init; }
 
+    /// <summary>The run that it repeats, and the runs that repeat it.</summary>
+    public RerunLinks? Rerun { get; init; }
+
     public RunCost? Cost { get; init; }
 
     /// <summary>The budgets that hold the run, or a run that it has caused.</summary>

@@ -170,6 +170,7 @@ internal static class RunsCommand
                     Parent = await office.Tree.ParentAsync(details.Run.RunId, moment: null, cancellationToken),
                     Children = await office.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
+                    Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Cost = (await office.Runs.GetAsync(details.Run.RunId, cancellationToken))?.Cost,
                     BudgetHolds = await new BudgetViews(office.Database).HoldsAsync(

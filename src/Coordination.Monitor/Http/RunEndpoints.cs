@@ -248,6 +248,7 @@ internal static class RunEndpoints
             Parent = await tree.ParentAsync(file.Run.RunId, file.Moment, stop),
             Children = await tree.ChildrenAsync(file.Run.RunId, file.Moment, stop),
             Undo = told.Undo is { } undo ? new RunCancel(undo.By, undo.Note, undo.At) : null,
+            Rerun = await tree.RerunsAsync(file.Run.RunId, stop),
             HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
             Priority = file.Run.Priority,
             FairnessKey = file.Run.FairnessKey,

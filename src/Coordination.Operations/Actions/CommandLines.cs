@@ -24,7 +24,7 @@ internal static class CommandLines
             OperationKind.RunCancel when targets.Count == 1 =>
                 $"coordination runs cancel {target.Run}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
             OperationKind.RunAgain when targets.Count == 1 =>
-                $"coordination runs again {target.Run}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
+                $"coordination runs again {target.Run}{Option("from", given.FromStep)}{string.Concat(given.Outputs?.Keys.Select(step => $" --output {Quoted(step)}=FILE") ?? [])}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
             OperationKind.RunUndo => $"coordination runs undo {target.Run}{Option("note", reason)}",
             OperationKind.RunAnswer =>
                 $"coordination runs answer {target.Run} {target.Step} {Quoted(target.Question)} {Quoted(Json(given.Answer))}",

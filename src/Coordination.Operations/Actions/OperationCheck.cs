@@ -184,6 +184,15 @@ internal static class OperationCheck
             yield return Fault($"parameters.{name}", $"{kind.Name} takes no {name}.");
         switch (kind.Name)
         {
+            case OperationKind.RunAgain when given is { FromStep: null, Outputs: not null }:
+                yield return Fault("parameters.outputs", "Corrected outputs need a step to start from.");
+                break;
+            case OperationKind.RunAgain when given.FromStep is not null && request.Targets is not { Count: 1 }:
+                yield return Fault("parameters.fromStep", "Only one run at a time can be run again from a step.");
+                break;
+            case OperationKind.RunAgain when given.FromStep is not null && RunFromStep.Fault(given) is { } invalid:
+                yield return Fault("parameters", invalid);
+                break;
             case OperationKind.RunAnswer when given.Answer.ValueKind == JsonValueKind.Undefined:
                 yield return Fault("parameters.answer", "run.answer needs an answer, JSON of any kind.");
                 break;

@@ -124,6 +124,14 @@ public sealed record OperationParameters
     /// <summary>budget.raise: tokens to add to the limit.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Tokens { get; init; }
+
+    /// <summary>run.again of one run: the step to start from. Absent: the whole plan is executed again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FromStep { get; init; }
+
+    /// <summary>run.again with fromStep: corrected outputs of reused steps, by step id.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, JsonElement>? Outputs { get; init; }
 }
 
 /// <summary>What was asked and what became of it.</summary>

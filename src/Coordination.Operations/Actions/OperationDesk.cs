@@ -38,7 +38,7 @@ internal sealed class OperationDesk(
     {
         if (OperationCheck.Faults(request, asksReason: viewer.Via != "cli") is [_, ..] faults)
             throw Refusal.BadRequest("The operation request is invalid", faults);
-        if (OperationKind.Find(request.Kind)!.Missing(viewer) is { } role)
+        if (OperationKind.Find(request.Kind)!.Missing(viewer, request.Parameters) is { } role)
         {
             if (!request.DryRun)
                 await RefusedAsync(viewer, request, "forbidden", $"lacks the role {MonitorRoles.NameOf(role)}", cancellationToken);

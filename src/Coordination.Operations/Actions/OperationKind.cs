@@ -37,7 +37,7 @@ internal sealed record OperationKind(
     [
         new(RunCancel, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond"]),
         new(RunUndo, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run"], []),
-        new(RunAgain, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond"]),
+        new(RunAgain, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["force", "perSecond", "fromStep", "outputs"]),
         new(RunAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["run", "step", "question"], ["answer"]),
         new(EffectResolve, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["run", "effect"], ["verdict", "result"]),
         new(BallotAnswer, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["ballot"], ["option"]),
@@ -66,6 +66,10 @@ internal sealed record OperationKind(
 
     /// <summary>The first role the viewer lacks; null: none.</summary>
     public MonitorRole? Missing(Viewer viewer) => Roles.Where(role => !viewer.Is(role)).Select(role => (MonitorRole?)role).FirstOrDefault();
+
+    /// <summary>The first role that the viewer lacks for these parameters. Correcting a step's output needs the right to read outputs.</summary>
+    public MonitorRole? Missing(Viewer viewer, OperationParameters parameters) =>
+        Missing(viewer) ?? (parameters.Outputs is not null && !viewer.Is(MonitorRole.PayloadReader) ? MonitorRole.PayloadReader : null);
 
     /// <summary>What the viewer is offered.</summary>
     /// <param name="viewer">Who looks.</param>

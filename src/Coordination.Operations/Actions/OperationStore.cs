@@ -237,6 +237,7 @@ internal sealed class OperationStore(IUnitOfWorkFactory units, Reads reads)
                 Body = null,
                 Answer = Left(request.Parameters.Answer),
                 Result = Left(request.Parameters.Result),
+                Outputs = request.Parameters.Outputs?.ToDictionary(output => output.Key, _ => Ellipsis, StringComparer.Ordinal),
             },
         };
 

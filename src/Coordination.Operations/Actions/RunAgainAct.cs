@@ -6,12 +6,13 @@ namespace Coordination.Operations;
 
 /// <summary>
 /// Submits the plan of a run that ended early once more, as a new run. What the earlier one has done and nobody has undone would be done twice: then it is refused until
-/// somebody says that it may. A run becomes one other run, however many people ask.
+/// somebody says that it may. A run becomes one other run, however many people ask. With a step to start from, <see cref="RunFromStep"/> decides.
 /// </summary>
 internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
 {
     private const string As = "as run ";
     private readonly SqlDialect sql = reads.Dialect;
+    private readonly RunFromStep fromStep = new(reads);
 
     public override string Kind => OperationKind.RunAgain;
 
@@ -29,8 +30,25 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         var id = target.Run!.Value;
         if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
             return ActRun.None(id);
+        if (request.Parameters.FromStep is { } step)
+        {
+            return await fromStep.LookAsync(run, request.Parameters, viewer, cancellationToken) with
+            {
+                Before = Json(new { status = run.Status }),
+                After = Json(
+                    new
+                    {
+                        asked = "again",
+                        fromStep = step,
+                        corrected = request.Parameters.Outputs?.Keys ?? [],
+                    }
+                ),
+            };
+        }
         var isEarly = RunStatuses.EndedEarly.Contains(run.Status);
         var (caller, left) = isEarly ? await LeftAsync(id, cancellationToken) : (null, []);
+        if (isEarly && await fromStep.RepeatedByWholePlanAsync(id, cancellationToken) is { } repeated)
+            left = repeated;
         var begun = RunsAgain.IdOf(id);
         var isBegun = isEarly && await ActRun.FindAsync(reads, begun, cancellationToken) is not null;
         var may = left.Count == 0 ? "" : $"; {string.Join(", ", left)} may be done twice";
@@ -39,7 +57,8 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
             RunId = id,
             Known = run,
             Refusal =
-                run.Status is "completed" or "partial" ? $"Run {id} is {run.Status}, so it cannot be resubmitted."
+                run.Status is "completed" or "partial"
+                    ? $"Run {id} is {run.Status}, so it cannot be resubmitted. Name a step to run it again from."
                 : !isEarly ? $"Run {id} is {run.Status} and has not ended."
                 : caller is not null ? $"Run {id} is a child of run {caller}. Resubmit the parent run instead."
                 : isBegun ? $"Run {id} was already resubmitted as run {begun}. If that run ended early, resubmit it instead."
@@ -59,7 +78,10 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         CancellationToken cancellationToken
     )
     {
-        return $"{As}{await runs.SubmitAgainAsync(work, ((ActRun)look.Known!).RunId, cancellationToken)}";
+        if (look.Known is not (ActRun run, LightRerun rerun))
+            return $"{As}{await runs.SubmitAgainAsync(work, ((ActRun)look.Known!).RunId, viewer.Name, cancellationToken)}";
+        await runs.SubmitAgainAsync(work, rerun, run.Tenant, cancellationToken);
+        return $"{As}{rerun.Message.RunId}";
     }
 
     /// <summary>The run that waited for its end, and what stands of its work: steps that should have been undone, and calls that a target would take for new ones.</summary>

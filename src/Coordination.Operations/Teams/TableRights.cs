@@ -169,6 +169,7 @@ internal static class TableRights
         "run_history",
         "run_join",
         "run_rejection",
+        "run_rerun",
         "run_scope",
         "shared_record",
         "spend",

@@ -446,3 +446,11 @@ CREATE INDEX ix_agent_order_lane ON coordination.agent_order (agent_type, turn_r
 
 INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
 VALUES ('20261228080300_CommandLanes', '10.0.15');
+
+CREATE TABLE coordination.run_rerun (
+    run_id uuid NOT NULL PRIMARY KEY, source_run_id uuid NOT NULL, original_run_id uuid NOT NULL, from_step text, requested_by text NOT NULL);
+CREATE INDEX ix_run_rerun_source ON coordination.run_rerun (source_run_id);
+CREATE INDEX ix_run_rerun_original ON coordination.run_rerun (original_run_id);
+
+INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
+VALUES ('20261229090200_Reruns', '10.0.15');

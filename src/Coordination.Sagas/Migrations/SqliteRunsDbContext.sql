@@ -319,3 +319,11 @@ CREATE INDEX ix_agent_order_lane ON agent_order (agent_type, turn_rank, tenant, 
 
 INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
 VALUES ('20261228080300_CommandLanes', '10.0.15');
+
+CREATE TABLE run_rerun (
+    run_id TEXT NOT NULL PRIMARY KEY, source_run_id TEXT NOT NULL, original_run_id TEXT NOT NULL, from_step TEXT, requested_by TEXT NOT NULL);
+CREATE INDEX ix_run_rerun_source ON run_rerun (source_run_id);
+CREATE INDEX ix_run_rerun_original ON run_rerun (original_run_id);
+
+INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
+VALUES ('20261229090200_Reruns', '10.0.15');

@@ -15,7 +15,8 @@ internal sealed record CompensatedWork(IReadOnlyList<string> Steps, IReadOnlyLis
             .Plan.Steps.Where(step => step.Compensation is not null)
             .Select(step => step.Id)
             .ToHashSet(StringComparer.Ordinal);
-        bool IsLeft(StepState step) => HasUncompensatedChild(run, step) || (undoable.Contains(step.Id) && HasOwnLeft(step));
+        bool IsLeft(StepState step) =>
+            HasUncompensatedChild(run, step) || (undoable.Contains(step.Id) && step.ReusedFrom is null && HasOwnLeft(step));
         return new CompensatedWork(
             [
                 .. run

@@ -59,6 +59,9 @@ internal static class HistoryEvents
     public const string StepResumed = "step-resumed";
     public const string StepCompleted = "step-completed";
 
+    /// <summary>The step was not executed, and has its result from the run that this one repeats.</summary>
+    public const string StepReused = "step-reused";
+
     /// <summary>An attempt failed, and another follows.</summary>
     public const string StepRetry = "step-retry";
     public const string StepFailed = "step-failed";

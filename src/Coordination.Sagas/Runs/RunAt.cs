@@ -117,13 +117,13 @@ internal sealed record RunAt
                 id,
                 s => s with { Wait = null, SuspendedMs = (s.SuspendedMs ?? 0) + (long)Delay(Said("suspendedMs")).TotalMilliseconds }
             ),
-            HistoryEvents.StepCompleted => (this with { Completed = Completed + 1 }).Step(
+            HistoryEvents.StepCompleted or HistoryEvents.StepReused => (this with { Completed = Completed + 1 }).Step(
                 id,
                 s =>
                     s.Ends(StepWords.Done, entry) with
                     {
                         CompletedAs = Completed + 1,
-                        StartedAt = s.StartedAt ?? entry.At,
+                        StartedAt = entry.Event == HistoryEvents.StepReused ? null : s.StartedAt ?? entry.At,
                         Reason = Said("missing") is null ? s.Reason : ReasonCode.Degraded,
                         Detail = Said("missing") ?? Said("forgotten") ?? s.Detail,
                     }

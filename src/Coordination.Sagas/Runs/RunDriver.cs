@@ -72,13 +72,61 @@ public sealed class RunDriver
                 mail.Later(work, cause, team, submission, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
-                store.Refused(work, submission.RunId, cause, team, problems);
-                mail.Refused(work, cause, submission.RunId, problems);
-                await writer.NotifyEndAsync(submission.RunId, submission.Parent, delivery);
-                metrics.Refused(problems[0].Code);
-                logger.RunRefused(submission.RunId, problems[0].Code, problems.Count, problems[0].Message);
+                await RejectAsync(submission.RunId, submission.Parent, problems, delivery);
                 break;
         }
+    }
+
+    /// <summary>Handles a request to run again from a step whose new run is not stored yet.</summary>
+    internal async Task StartAgainAsync(BehaviorContext<RunSaga, SubmitRerun> context)
+    {
+        var (request, delivery) = (context.Message, RunDelivery.Of(context));
+        context.Saga.IsNothing = true;
+        var (rerun, submitter, faults) = await store.Reruns.CheckAsync(request, delivery);
+        if (rerun is null)
+        {
+            await RejectAsync(request.RunId, parent: null, faults, delivery);
+            return;
+        }
+        // An operator's rerun belongs to the team that submitted the source, and has that team's rights.
+        var onBehalf = delivery with
+        {
+            Team = delivery.Team ?? (await teams.GetAsync(delivery.Token)).Values.FirstOrDefault(team => team.Login == submitter),
+        };
+        switch (await admission.CheckAsync(rerun.Submission, onBehalf))
+        {
+            case SubmissionVerdict.Start:
+                context.Saga.IsNothing = false;
+                store.Reruns.Start(delivery.Work, rerun);
+                await BeginAsync(rerun.Submission, parent: null, context.Saga, onBehalf, rerun);
+                break;
+            case SubmissionVerdict.Join(var running):
+                // Joining would drop the step and the corrections without a word.
+                var conflict = new Problem
+                {
+                    Code = ReasonCode.IdempotencyConflict,
+                    Path = "sourceRunId",
+                    Message = $"Run {running} has the same requester and business scope, and has not ended. Wait for it, or cancel it.",
+                };
+                await RejectAsync(request.RunId, parent: null, [conflict], delivery);
+                break;
+            case SubmissionVerdict.Defer(var delay):
+                mail.Later(delivery.Work, delivery.Cause, delivery.Team, request, delay);
+                break;
+            case SubmissionVerdict.Reject(var problems):
+                await RejectAsync(request.RunId, parent: null, problems, delivery);
+                break;
+        }
+    }
+
+    private async ValueTask RejectAsync(Guid runId, RunParent? parent, List<Problem> problems, RunDelivery delivery)
+    {
+        var (work, cause, team, _) = delivery;
+        store.Refused(work, runId, cause, team, problems);
+        mail.Refused(work, cause, runId, problems);
+        await writer.NotifyEndAsync(runId, parent, delivery);
+        metrics.Refused(problems[0].Code);
+        logger.RunRefused(runId, problems[0].Code, problems.Count, problems[0].Message);
     }
 
     /// <summary>Handles any message of a stored run.</summary>
@@ -182,7 +230,7 @@ public sealed class RunDriver
     internal static MessageRefusedException UnknownRun(IRunMessage message) =>
         new(ReasonCode.ContractInvalid, $"There is no run {message.RunId}.");
 
-    private async ValueTask BeginAsync(SubmitRun submission, ParentRun? parent, RunSaga saga, RunDelivery delivery)
+    private async ValueTask BeginAsync(SubmitRun submission, ParentRun? parent, RunSaga saga, RunDelivery delivery, Rerun? rerun = null)
     {
         var (work, cause, team, _) = delivery;
         if (submission.BusinessScope is { } scope)
@@ -203,7 +251,7 @@ public sealed class RunDriver
         saga.Hops = cause.HopsLeft;
         saga.TraceParent = Activity.Current?.Id ?? cause.TraceParent;
         var (decision, _) = await DecideAsync(
-            facts => RunRules.Start(submission, facts),
+            facts => RunRules.Start(submission, facts, rerun),
             await ContextAsync(delivery, LockNames.AreUsed(submission.Plan)) with
             {
                 // Only a running parent limits its child: compensation continues after the deadline.

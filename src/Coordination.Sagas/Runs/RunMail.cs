@@ -261,7 +261,7 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
         );
 
     /// <summary>Defers a submission. It keeps its original send time and causation id.</summary>
-    public void Later(IUnitOfWork work, Envelope cause, Team? team, SubmitRun submission, TimeSpan delay) =>
+    public void Later(IUnitOfWork work, Envelope cause, Team? team, IRunMessage submission, TimeSpan delay) =>
         work.Send(
             Team.SentBy(
                 team?.Login,

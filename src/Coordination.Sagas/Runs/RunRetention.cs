@@ -136,6 +136,7 @@ internal sealed partial class RunRetention(
                 ("run_history", "run_id"),
                 ("run_join", "joined_run_id"),
                 ("run_child", "run_id"),
+                ("run_rerun", "run_id"),
                 ("stored_body", "run_id"),
                 ("run", "run_id"),
             }

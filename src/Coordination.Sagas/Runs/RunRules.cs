@@ -24,7 +24,10 @@ namespace Coordination.Sagas.Runs;
 public static class RunRules
 {
     /// <summary>Starts a run whose plan has passed <see cref="PlanCheck"/>.</summary>
-    public static Decision Start(SubmitRun submission, RunContext context)
+    public static Decision Start(SubmitRun submission, RunContext context) => Start(submission, context, rerun: null);
+
+    /// <summary>Starts a run, with the reused steps of <paramref name="rerun"/> already done.</summary>
+    internal static Decision Start(SubmitRun submission, RunContext context, Rerun? rerun)
     {
         var plan = SeveralAgents.Expand(InputSources.AsDependencies(submission.Plan));
         var deadline = plan.DeadlineMs is { } ms ? TimeSpan.FromMilliseconds(ms) : context.Limits.DefaultDeadline;
@@ -44,7 +47,11 @@ public static class RunRules
             },
             context
         );
-        turn.Record(HistoryEvents.Accepted, data: [("plan", plan.Name), ("requester", submission.Requester)]);
+        turn.Record(
+            HistoryEvents.Accepted,
+            data: [("plan", plan.Name), ("requester", submission.Requester), ("source", rerun?.Request.SourceRunId.ToString())]
+        );
+        turn.Reuse(rerun?.Reused ?? []);
         turn.Publish(new RunAccepted { RunId = submission.RunId, DeadlineMs = (long)deadline.TotalMilliseconds });
         turn.Advance();
         return turn.Decide(before: null);

@@ -10,6 +10,8 @@ namespace Coordination.Sagas.Runs;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunSaga : SagaStateMachineInstance
 {
+    private bool needsNewerHost;
+
     /// <summary>The run's id.</summary>
     public Guid CorrelationId { get; set; }
     public int Version { get; set; }
@@ -84,11 +86,14 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The run's lock state as JSON; null unless the plan has locks or the run is below a holder.</summary>
     public string? Locks { get; set; }
 
-    /// <summary>Equals <see cref="Version"/> in a run with locks. A constraint requires that, so a host that does not know locks cannot change such a run.</summary>
+    /// <summary>
+    /// Equals <see cref="Version"/> in a run with locks or reused steps. A constraint requires that, so an older host, which would ignore the locks or compensate the
+    /// reused steps, cannot change such a run.
+    /// </summary>
     public int? LockVersion
     {
-        get => Locks is null ? null : Version;
-        set => _ = value;
+        get => Locks is not null || needsNewerHost ? Version : null;
+        set => needsNewerHost = value is not null;
     }
 
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
@@ -127,6 +132,7 @@ public sealed class RunSaga : SagaStateMachineInstance
             Plan = JsonSerializer.Serialize(state.Plan, RunJson.Default.RunPlan);
             Requester = state.Requester;
             AcceptedAt = state.StartedAt;
+            needsNewerHost = state.Steps.Any(step => step.ReusedFrom is not null);
         }
         DeadlineAt = state.DeadlineAt;
         StoodUntil = state.StoodUntil;

@@ -309,6 +309,14 @@ public sealed record StepState
     [JsonInclude]
     internal bool? CalledPastPivot { get; init; }
 
+    /// <summary>The run that executed the step, if this run only reuses its result. This run never compensates such a step.</summary>
+    [JsonInclude]
+    internal Guid? ReusedFrom { get; init; }
+
+    /// <summary>Whether the reused output was replaced by a correction.</summary>
+    [JsonInclude]
+    internal bool? IsCorrected { get; init; }
+
     /// <summary>The sequence number of the newest progress report of this attempt.</summary>
     [JsonInclude]
     internal long? ProgressSequence { get; init; }

@@ -19,6 +19,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
         SetCompleted(context => Task.FromResult(context.Saga.IsNothing));
 
         Event(() => Submitted, e => e.CorrelateById(context => context.Message.RunId));
+        Event(() => RerunSubmitted, e => e.CorrelateById(context => context.Message.RunId));
         Event(
             () => CancelRequested,
             e =>
@@ -37,9 +38,10 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
         OfKnownRun(() => BallotDecided);
         OfKnownRun(() => TimerDue);
 
-        Initially(When(Submitted).ThenAsync(driver.StartAsync));
+        Initially(When(Submitted).ThenAsync(driver.StartAsync), When(RerunSubmitted).ThenAsync(driver.StartAgainAsync));
         DuringAny(
             When(Submitted).ThenAsync(driver.HandleAsync),
+            Ignore(RerunSubmitted),
             When(CancelRequested).ThenAsync(driver.HandleAsync),
             When(UndoRequested).ThenAsync(driver.HandleAsync),
             When(StepDone).ThenAsync(driver.HandleAsync),
@@ -64,6 +66,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
     public State Expired { get; private set; } = null!;
 
     public Event<SubmitRun> Submitted { get; private set; } = null!;
+    public Event<SubmitRerun> RerunSubmitted { get; private set; } = null!;
     public Event<CancelRun> CancelRequested { get; private set; } = null!;
     public Event<UndoRun> UndoRequested { get; private set; } = null!;
     public Event<StepCompleted> StepDone { get; private set; } = null!;

@@ -343,7 +343,8 @@ internal sealed partial class RunTurn
         + JsonSize.AsSent(At(id).Output)
         + (At(id).Records?.Sum(record => JsonSize.AsSent(record.Value.Value) + (4 * record.Key.Length)) ?? 0);
 
-    private bool NeedsCompensation(StepState step) => step.Status == StepStatus.Done && plan[step.Id].Compensation is not null;
+    private bool NeedsCompensation(StepState step) =>
+        step is { Status: StepStatus.Done, ReusedFrom: null } && plan[step.Id].Compensation is not null;
 
     /// <summary>Returns the next work to compensate, the latest first. A step's own work comes before its child runs.</summary>
     private (StepState Step, ChildState? Called)? NextToCompensate()

@@ -34,7 +34,7 @@ internal static class Watchers
                 Message = $"An unfinished run of this requester and business scope exists, and team '{team.Name}' did not submit it.",
             };
 
-    private static bool Has(string? watchedBy, Team team) => watchedBy?.Contains($"\n{team.Login}\n", StringComparison.Ordinal) is true;
+    public static bool Has(string? watchedBy, Team team) => watchedBy?.Contains($"\n{team.Login}\n", StringComparison.Ordinal) is true;
 
     /// <summary>Returns the agent type that may send this message: the step's or its compensation's. Null if there is no such step.</summary>
     private static string? AgentTypeOf(RunState run, IStepMessage message)

@@ -37,6 +37,9 @@ public sealed record RunDetail(
     /// <summary>Who had the run undone after its end, and why: a person, or the run that had called it. Null: nobody.</summary>
     public RunCancel? Undo { get; init; }
 
+    /// <summary>The run that it repeats, and the runs that repeat it. Null: there are none.</summary>
+    public RerunLinks? Rerun { get; init; }
+
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }
 

@@ -73,7 +73,7 @@ internal static class RunMessages
         var agent = planned is null ? "agent" : Agent(planned, StepWords.IsUndone(before[planned.StepId].Status));
         var (from, kind) = contract switch
         {
-            "run.submit.v1" => (entry.Detail.GetValueOrDefault("requester") ?? requester, "control"),
+            "run.submit.v1" or "run.submit.again.v1" => (entry.Detail.GetValueOrDefault("requester") ?? requester, "control"),
             "run.cancel.v1" => (entry.Detail.GetValueOrDefault("by") ?? "a person", "control"),
             "step.input-answered.v1" => (entry.Detail.GetValueOrDefault("by") ?? "a person", "answer"),
             "step.completed.v1" => (agent, "answer"),

@@ -74,7 +74,7 @@ internal static class RunPages
         [
             OperationKind.Find(OperationKind.RunCancel)!.Offer(viewer, over),
             .. MayUndo(file) ? new[] { OperationKind.Find(OperationKind.RunUndo)!.Offer(viewer) } : [],
-            .. file.Moment is null && RunStatuses.EndedEarly.Contains(file.Run.Status)
+            .. file.Moment is null && RunStatuses.IsTerminal(file.Run.Status)
                 ? new[] { OperationKind.Find(OperationKind.RunAgain)!.Offer(viewer) }
                 : [],
             OperationKind.Find(OperationKind.RunAnswer)!.Offer(viewer, over ?? (asks ? null : "No question is open.")),
@@ -89,6 +89,7 @@ internal static class RunPages
         && (
             file.Plan.Any(step =>
                 step.UndoneBy is not null
+                && !file.History.Any(entry => entry.Event == HistoryEvents.StepReused && entry.StepId == step.StepId)
                 && file.Steps.Any(s => s.StepId == step.StepId && s.Status is StepWords.Done or StepWords.CompensationFailed)
             ) || HasUncompensatedChild(file.History)
         );

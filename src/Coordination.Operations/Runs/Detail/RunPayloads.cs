@@ -49,7 +49,7 @@ internal static class RunPayloads
                 entry.Event == HistoryEvents.QuestionAnswered
                 && (body.Name is null || entry.Detail.GetValueOrDefault("question") == body.Name)
             ),
-            _ => own.FirstOrDefault(entry => entry.Event == HistoryEvents.StepCompleted),
+            _ => own.FirstOrDefault(entry => entry.Event is HistoryEvents.StepCompleted or HistoryEvents.StepReused),
         };
     }
 }

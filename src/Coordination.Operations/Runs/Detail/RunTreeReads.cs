@@ -10,6 +10,9 @@ internal sealed class RunTreeReads(Reads reads)
     private const int MostChildren = 100;
     private readonly SqlDialect sql = reads.Dialect;
 
+    public Task<RerunLinks?> RerunsAsync(Guid runId, CancellationToken cancellationToken) =>
+        RerunLinkReads.FindAsync(reads, runId, cancellationToken);
+
     /// <param name="runId">The run.</param>
     /// <param name="moment">As it was then; null: now.</param>
     /// <param name="cancellationToken">Gives up.</param>

@@ -264,10 +264,22 @@ export interface RunDetail {
   /** The step that asked for the run; null where none did. */ parent?: ParentView | null
   /** Runs that its steps have asked for. */ children?: ChildrenView | null
   /** Who had it undone after its end, and why; null where nobody did. */ undo?: RunCancel | null
+  /** The run that it repeats, and the runs that repeat it. */ rerun?: RerunLinks | null
   /** The budgets that hold it or one of its child runs. */ heldBy?: string[] | null
   priority?: string | null
   fairnessKey?: string | null
   /** The locks that the plan names for the whole run. */ locks?: string[] | null
+}
+export interface RerunLinks {
+  source: RerunLink | null
+  reused: { stepId: string; runId: Guid; corrected: boolean }[]
+  reruns: RerunLink[]
+}
+export interface RerunLink {
+  runId: Guid
+  /** Null if retention has deleted the run. */ status: string | null
+  /** Null if the whole plan was submitted again. */ fromStep: string | null
+  requestedBy: string
 }
 export interface ParentView {
   runId: Guid
@@ -1066,6 +1078,8 @@ export interface OperationParameters {
   body?: string
   /** dead-letter.edit: retry the new version at once. */ retry?: boolean
   perSecond?: number
+  /** run.again: the step to start from, and corrected outputs by step id. */ fromStep?: string
+  outputs?: Record<string, unknown>
   /** budget.raise: the amounts to add. */ usd?: number
   tokens?: number
 }

@@ -99,6 +99,11 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
       {unsaid === null && preview.isPending && <Loading rows={3} label="Dry run" />}
       {preview.error && <ErrorPanel error={preview.error} retry={() => void preview.refetch()} what="the dry run" />}
       {found && <Preview preview={found} bulk={bulk} />}
+      {parameters.fromStep !== undefined && found?.warnings.length === 0 && (
+        <p data-testid="rerun-summary">
+          <Untrusted text={found.sample[0]?.detail ?? null} />
+        </p>
+      )}
       {intent.kind === 'budget.raise' && found?.sample[0] && <Untrusted text={found.sample[0].detail} line />}
       <label className={control.field}>
         <span>Reason{needsReason(request) ? '' : ' (optional)'}</span>

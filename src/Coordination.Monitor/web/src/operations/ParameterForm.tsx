@@ -5,6 +5,8 @@ import { revealedText } from '../ui/revealed'
 import { Untrusted } from '../ui/Untrusted'
 import type { Intent } from './intent'
 import { isBulk } from './kinds'
+import { missingForRerun } from './rerun'
+import { RunAgainForm } from './RunAgainForm'
 import { asAnswer, fieldOf, isSaid } from './schema'
 import { SchemaForm } from './SchemaForm'
 
@@ -109,16 +111,7 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
         </label>
       )
     case 'run.again':
-      return (
-        <label className={control.choice}>
-          <input type="checkbox" checked={value.force === true} onChange={event => change({ ...value, force: event.target.checked })} />
-          <span>
-            <strong>Allow duplicate effects</strong>
-            <br />
-            <span className="muted">Also rerun runs with effects that were not compensated. The dry run lists those effects.</span>
-          </span>
-        </label>
-      )
+      return <RunAgainForm run={intent.run} value={value} change={change} />
     case 'run.answer':
       return intent.options && intent.options.length > 0 ? (
         <Choices
@@ -204,4 +197,4 @@ export const missing = (intent: Intent, value: OperationParameters): string | nu
           ? 'Enter an amount in dollars or tokens first.'
           : value.tokens !== undefined && !Number.isInteger(value.tokens)
             ? 'Tokens must be a whole number.'
-            : null
+            : missingForRerun(intent.run, value)

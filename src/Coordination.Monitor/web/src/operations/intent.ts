@@ -1,5 +1,5 @@
 import { useSyncExternalStore, type ReactNode } from 'react'
-import type { OperationKind, OperationParameters, OperationSelect, OperationTarget } from '../api/types'
+import type { OperationKind, OperationParameters, OperationSelect, OperationTarget, RunDetail } from '../api/types'
 
 /** What a person set out to do; the dialog asks for the rest. */
 export interface Intent {
@@ -11,6 +11,7 @@ export interface Intent {
   /** The words of a `run.answer`. */ options?: readonly string[] | null
   /** The result of an effect that happened looks like this. */ example?: string | null
   /** JSON Schema of the answer or the result. */ schema?: unknown
+  /** The run of a `run.again` that may start from a step. */ run?: RunDetail
   reason?: string
   onDone?: () => void
 }

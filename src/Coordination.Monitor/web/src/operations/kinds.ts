@@ -19,11 +19,7 @@ export const kinds: Record<OperationKind, KindWords> = {
     danger: true,
     reason: true,
   },
-  'run.again': {
-    verb: 'Run again',
-    says: 'The plan is submitted as a new run, which starts at the first step. This run does not change.',
-    reason: true,
-  },
+  'run.again': { verb: 'Run again', says: 'The plan is submitted as a new run. The earlier run does not change.', reason: true },
   'run.answer': { verb: 'Answer question', says: 'The step that asked continues with your answer.' },
   'effect.resolve': {
     verb: 'Resolve effect',

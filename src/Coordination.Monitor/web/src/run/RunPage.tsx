@@ -38,6 +38,7 @@ import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
 import { Questions } from './Questions'
 import { RemainingEffects } from './RemainingEffects'
+import { Reruns } from './Reruns'
 import css from './run.module.css'
 import { Slider } from './Slider'
 import { StateTab } from './StateTab'
@@ -173,6 +174,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
           (<Untrusted text={detail.parent.stepId} line />)
         </p>
       )}
+      <Reruns />
       <RemainingEffects />
       <Button
         small
@@ -311,6 +313,7 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
                       ? {
                           kind: offer.kind,
                           targets: [{ run: id }],
+                          ...(offer.kind === 'run.again' && { run: detail }),
                           about: (
                             <>
                               <strong>

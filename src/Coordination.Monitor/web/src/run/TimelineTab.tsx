@@ -18,6 +18,7 @@ import { Empty, View } from '../ui/View'
 import { Called, MoreCalled } from './Called'
 import { asOf, useRun } from './context'
 import { Took } from './Moment'
+import { NotExecuted } from './Reruns'
 import css from './run.module.css'
 import side from './step.module.css'
 import { StepPanel } from './StepPanel'
@@ -118,7 +119,11 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
                 style={{ left: `${fold.at * 100}%`, width: `${fold.width * 100}%` }}
               />
             ))}
-            {bars.length === 0 && <span className={css.none}>{lane.status === 'pending' ? 'pending' : 'will not run'}</span>}
+            {bars.length === 0 && (
+              <span className={css.none}>
+                <NotExecuted step={lane.stepId} status={lane.status} />
+              </span>
+            )}
             {bars.map(({ bar, left, width }, index) => (
               <span
                 key={`${bar.seq} ${bar.kind} ${bar.from}`}

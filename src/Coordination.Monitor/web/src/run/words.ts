@@ -83,6 +83,7 @@ const names: Record<string, string> = {
   'step-suspended': 'Step suspended',
   'step-resumed': 'Step resumed',
   'step-completed': 'Step completed',
+  'step-reused': 'Step reused from an earlier run',
   'step-failed': 'Step failed',
   'step-retry': 'Step failed, retry scheduled',
   'step-skipped': 'Step skipped',

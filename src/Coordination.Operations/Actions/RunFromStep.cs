@@ -1,0 +1,78 @@
+using System.Data.Common;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+
+namespace Coordination.Operations;
+
+/// <summary>Previews running a run again from a step, by the rules that the host applies when the request arrives.</summary>
+internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
+{
+    private const int MaxListed = 20;
+
+    /// <summary>Returns why the step id or the outputs cannot be sent, or null.</summary>
+    public static string? Fault(OperationParameters given)
+    {
+        try
+        {
+            LightRerun.Of(Guid.AllBitsSet, given.FromStep!, given.Outputs, allowRepeatedEffects: false, requestedBy: "operator");
+            return null;
+        }
+        catch (ArgumentException invalid)
+        {
+            return invalid.Message.Split(" (Parameter '", 2)[0];
+        }
+    }
+
+    public async Task<ActLook> LookAsync(ActRun run, OperationParameters given, Viewer viewer, CancellationToken cancellationToken)
+    {
+        var id = run.Joined ?? run.RunId;
+        var request = LightRerun.Of(id, given.FromStep!, given.Outputs, given.Force is true, viewer.Name);
+        var (rerun, problem) = RerunRules.Plan(await FindAsync(id, cancellationToken), request.Message, team: null);
+        var begun = request.Message.RunId;
+        return new ActLook($"{run.Name} {id}", $"/runs/{id}", rerun is null ? "" : Describe(rerun))
+        {
+            RunId = id,
+            Known = (run, request),
+            Refusal =
+                rerun is null ? problem!.Message
+                : await ActRun.FindAsync(reads, begun, cancellationToken) is not null
+                    ? $"Run {id} was already run again from this step with these outputs, as run {begun}. Run that one again instead."
+                : rerun.Repeated.Count > 0 && given.Force is not true
+                    ? $"This may be done twice: {Listed(rerun.Repeated.Select(work => work.Name))}. Start from a later step, or allow repeated effects (--force)."
+                : null,
+        };
+    }
+
+    /// <summary>Returns what submitting the whole plan again may repeat, if the run or a related one started from a step. Otherwise the run's own record tells it.</summary>
+    public async Task<IReadOnlyList<string>?> RepeatedByWholePlanAsync(Guid runId, CancellationToken cancellationToken) =>
+        await FindAsync(runId, cancellationToken) is { HasRerunFromStep: true } source
+            ?
+            [
+                .. Repetitions
+                    .Of(source, source.Run.Steps.Select(step => step.Id).ToHashSet(StringComparer.Ordinal))
+                    .Select(work => work.Name),
+            ]
+            : null;
+
+    protected override Task<IReadOnlyList<T>> QueryAsync<T>(
+        Statement statement,
+        Func<DbDataReader, T> read,
+        CancellationToken cancellationToken
+    ) => reads.QueryAsync(statement, read, cancellationToken);
+
+    private static string Describe(Rerun rerun)
+    {
+        var reused = rerun
+            .Submission.Plan.Steps.SelectMany(planned => rerun.Reused.Where(step => step.Id == planned.Id))
+            .Select(step => step.IsCorrected is true ? $"{step.Id} (corrected)" : step.Id);
+        var executed = rerun.Executed.Select(step => step.Why is null ? step.StepId : $"{step.StepId} ({step.Why})");
+        var repeated = rerun.Repeated.Count == 0 ? "" : $" May be done twice: {Listed(rerun.Repeated.Select(work => work.Name))}.";
+        return $"Reused: {Listed(reused.DefaultIfEmpty("no step"))}. Executed: {Listed(executed)}.{repeated}";
+    }
+
+    private static string Listed(IEnumerable<string> names)
+    {
+        var all = names.ToList();
+        return string.Join(", ", all.Take(MaxListed)) + (all.Count > MaxListed ? $" and {all.Count - MaxListed} more" : "");
+    }
+}

@@ -1,0 +1,73 @@
+using System.Data.Common;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+
+namespace Coordination.Sagas.Runs;
+
+/// <summary>Checks a request to run again from a step in the host's transaction, and stores what the new run takes from its source.</summary>
+internal sealed class RerunStore(SqlDialect sql)
+{
+    private const int MaxProblems = 20;
+    private readonly OptionalTables tables = new(sql);
+
+    /// <summary>Returns the rerun and the login of the team that submitted its source, or the reasons for a rejection.</summary>
+    public async ValueTask<(Rerun? Rerun, string? Submitter, List<Problem> Problems)> CheckAsync(SubmitRerun request, RunDelivery delivery)
+    {
+        var (work, cause, team, token) = delivery;
+        // The lock keeps retention from deleting the source, and lets the later of two simultaneous reruns see the earlier.
+        var visible = await work.QueryAsync(
+            new Statement(
+                $"SELECT watched_by FROM {sql.Table("run")} WHERE run_id = @run AND tenant = @tenant {sql.ForUpdate}",
+                ("run", request.SourceRunId, ColumnKind.Uuid),
+                ("tenant", cause.Tenant, ColumnKind.Text)
+            ),
+            row => team is null || Watchers.Has(row.IsDBNull(0) ? null : row.GetString(0), team),
+            token
+        );
+        var source = visible is [true] ? await new InTransaction(sql, work, tables).FindAsync(request.SourceRunId, token) : null;
+        var (rerun, problem) = RerunRules.Plan(source, request, team);
+        if (rerun is null)
+            return (null, null, [problem!]);
+        if (rerun.Repeated.Count > 0 && request.AllowRepeatedEffects is not true)
+            return (null, null, [.. Unconfirmed(rerun, team).Take(MaxProblems)]);
+        return (rerun, source!.Row.WatchedBy?.Split('\n', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault(), []);
+    }
+
+    /// <summary>Links the new run to its source, and copies the large values that its plan and its reused outputs refer to.</summary>
+    public void Start(IUnitOfWork work, Rerun rerun)
+    {
+        var request = rerun.Request;
+        work.Execute(RerunTable.Link(sql, request.RunId, request.SourceRunId, request.FromStep, request.RequestedBy));
+        // A corrected output brings its own values. Following its references would let the sender name any value of the source.
+        var outputs = rerun.Reused.Where(step => request.Outputs?.ContainsKey(step.Id) is not true).Select(step => step.Output);
+        var inputs = rerun.Submission.Plan.Steps.SelectMany(step => new[] { step.Input, step.Compensation?.Input });
+        string[] hashes = [.. outputs.Concat(inputs).SelectMany(BodyReference.HashesIn).Distinct(StringComparer.Ordinal)];
+        if (hashes.Length > 0)
+            work.Execute(BodyTable.Copy(sql, request.SourceRunId, request.RunId, hashes));
+    }
+
+    // A team does not learn the tools of other teams' agents.
+    private static IEnumerable<Problem> Unconfirmed(Rerun rerun, Team? team) =>
+        rerun
+            .Repeated.Select(work => team is not null && work.StepId is { } step ? $"the effects of step {step}" : work.Name)
+            .Distinct(StringComparer.Ordinal)
+            .Select(name => new Problem
+            {
+                Code = ReasonCode.AdmissionDenied,
+                Path = "allowRepeatedEffects",
+                Message = $"This may be done twice: {name}. Start from a later step, or allow repeated effects.",
+            });
+
+    private sealed class InTransaction(SqlDialect dialect, IUnitOfWork work, OptionalTables tables) : RerunReads(dialect)
+    {
+        protected override async Task<IReadOnlyList<T>> QueryAsync<T>(
+            Statement statement,
+            Func<DbDataReader, T> read,
+            CancellationToken cancellationToken
+        ) => await work.QueryAsync(statement, read, cancellationToken);
+
+        protected override ValueTask<bool> HasEffectsAsync(CancellationToken cancellationToken) =>
+            tables.HasAsync(work, "effect", cancellationToken);
+    }
+}
