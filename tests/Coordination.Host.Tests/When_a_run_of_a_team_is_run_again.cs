@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
+using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 

@@ -31,12 +31,10 @@ public sealed class When_a_run_is_run_again_by_mouse(Chromium chromium)
         await Assertions.Expect(page.GetByTestId("rerun-summary")).ToContainTextAsync("Reused: outline (corrected). Executed: publish.");
         await Axe.ShouldPassAsync(page, "run again dialog");
         await page.GetByTestId("operation-reason").FillAsync("the outline was wrong");
-        await page.ScreenshotAsync(new() { Path = "/tmp/again-1.png" }); //TMP
         await page.GetByTestId("operation-submit").ClickAsync();
 
         await Assertions.Expect(page.GetByTestId("reruns")).ToContainTextAsync("Rerun of");
         await Assertions.Expect(page.GetByTestId("timeline")).ToContainTextAsync("corrected output");
-        await page.ScreenshotAsync(new() { Path = "/tmp/again-2.png" }); //TMP
         await page.GetByTestId("reruns").GetByRole(AriaRole.Link).ClickAsync();
         await tab.ShouldComeToAsync($"/runs/{run}");
         await Assertions.Expect(page.GetByTestId("reruns")).ToContainTextAsync("Run again as");

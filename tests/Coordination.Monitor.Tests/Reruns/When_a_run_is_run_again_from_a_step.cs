@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Monitor.Tests.Acting;
 using Coordination.Persistence;
