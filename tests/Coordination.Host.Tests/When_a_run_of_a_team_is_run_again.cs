@@ -22,10 +22,11 @@ public sealed class When_a_run_of_a_team_is_run_again(Street street) : IDisposab
     public async Task The_command_names_the_effects_takes_a_corrected_output_and_links_both_runs()
     {
         var run = await CompletedAsync(street.Shop);
-        await File.WriteAllTextAsync(file, "{\r\n  \"cents\": 7\r\n}\r\n", Encoding.Unicode, Cancel);
+        await File.WriteAllTextAsync(file, "{\r\n  \"cents\": 7\r\n}\r\n", Encoding.UTF8, Cancel);
         string[] again = ["runs", "again", $"{run}", "--from", "pay", "--output", $"quote={file}", "--database", street.Owner];
 
         var (preview, refused) = (await Typed.RunAsync([.. again, "--dry-run"]), await Typed.RunAsync(again));
+        await File.WriteAllTextAsync(file, await File.ReadAllTextAsync(file, Cancel), Encoding.Unicode, Cancel);
         var confirmed = await Typed.RunAsync([.. again, "--force", "--json"]);
 
         preview.All.Trim().ShouldBe("Reused: quote (corrected). Executed: pay. May be done twice: pay@1 (step pay).");

@@ -183,6 +183,48 @@ public abstract class When_a_run_is_run_again_from_a_step
     }
 
     [Fact]
+    public async Task A_step_that_its_run_may_still_compensate_is_not_reused()
+    {
+        var plan = Plan.Named("doubt")
+            .Step("hold", "writer", Pays, compensateWith: "writer")
+            .Step("charge", "doubtful", after: ["hold"], pivot: true);
+        var source = await runs.SubmitAsync(plan, cancellationToken: Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(source, Stop)).Count == 1, Patience, "the doubt", Stop);
+        await runs.CancelAsync(source, "ann", cancellationToken: Stop);
+        (await runs.WaitAsync(source, Patience, Stop)).NotCompensated.ShouldBe(["hold"]);
+
+        (await PreviewAsync(source, "charge")).ShouldStartWith("This may be done twice: pay@1 (step hold), send@1 (step charge).");
+    }
+
+    [Fact]
+    public async Task Only_executed_steps_take_locks_and_their_shared_records_need_confirmation()
+    {
+        var plan = Plan.Named("locked")
+            .Step("a", "writer", Reads)
+            .Records("first")
+            .Step("b", "writer", Reads, after: ["a"])
+            .Records("second");
+        var source = await RunAsync(plan, "completed");
+
+        (await PreviewAsync(source.RunId, "b")).ShouldStartWith("This may be done twice: shared records (step b).");
+        var rerun = await AgainAsync(source.RunId, "b", Confirmed);
+
+        rerun.Status.ShouldBe("completed");
+        (await host.OneAsync("run_history", "count(*)", "type = 'lock-granted' AND run_id", rerun.RunId)).ShouldBe("1");
+    }
+
+    [Fact]
+    public async Task A_rerun_does_not_join_another_run_of_its_business_scope()
+    {
+        var scoped = new SubmitOptions { BusinessScope = "ticket/17" };
+        var source = await runs.WaitAsync(await runs.SubmitAsync(Chain(("a", Reads)), scoped, Stop), Patience, Stop);
+        var other = await runs.SubmitAsync(Chain(("a", new Chapter { Asks = true })), scoped, Stop);
+        await Eventually.Until(async () => (await runs.GetQuestionsAsync(other, Stop)).Count == 1, Patience, "the other run", Stop);
+
+        (await AgainAsync(source.RunId, "a")).Problems.ToString()!.ShouldContain($"Run {other} has the same requester and business scope");
+    }
+
+    [Fact]
     public async Task After_a_reused_pivot_nothing_is_compensated()
     {
         var plan = Plan.Named("pivot")
