@@ -68,6 +68,8 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
             Decision = step.Decision is { } decision ? new DecisionToken(decision.BallotId, decision.Option) : null,
             IsLocked = run.Plan.Locks is { Count: > 0 } || forward.Exists(entry => entry.Event == HistoryEvents.LockGranted),
         };
+        if (own.Exists(entry => entry.Event == HistoryEvents.StepReused))
+            return recording with { Unavailable = "this run reused its output; export the run that executed it" };
         var outputs = run.Steps.Where(one => one.Output is not null).ToDictionary(one => one.Id, one => one.Output!.Value);
         if (recording.Attempt == 0 || StepInput.Resolve(run.Plan.Steps.First(one => one.Id == step.Id), outputs).Input is not { } input)
             return recording with { Unavailable = $"no agent executed it in this run (its status is {recording.Status})" };
