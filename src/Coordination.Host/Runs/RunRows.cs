@@ -99,6 +99,9 @@ internal sealed record HistoryRow(long Id, DateTimeOffset At, string Event, stri
 /// <summary>A run with its steps.</summary>
 internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IReadOnlyList<HistoryRow>? History)
 {
+    /// <summary>The inputs, conversations and outputs of steps; null unless they were requested.</summary>
+    public IReadOnlyList<StepTranscript>? Transcript { get; init; }
+
     /// <summary>Its ballots that wait for a person.</summary>
     public IReadOnlyList<Guid> BallotsForPeople { get; init; } = [];
 

@@ -150,8 +150,10 @@ internal static class RunsCommand
     {
         var id = RunId();
         var history = new Option<bool>("--history") { Description = "Also show every state transition." };
-        var command = new Command("show", "Show a run with its steps and its cost.") { id, history }.WithExamples(
-            "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history"
+        var transcript = new TranscriptOptions();
+        var command = new Command("show", "Show a run with its steps and its cost.") { id, history, transcript.Step, transcript.All }.WithExamples(
+            "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history",
+            "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --step support"
         );
         Invocation.Attach(
             command,
@@ -169,6 +171,7 @@ internal static class RunsCommand
                 {
                     Parent = await office.Tree.ParentAsync(details.Run.RunId, moment: null, cancellationToken),
                     Children = await office.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
+                    Transcript = await transcript.ReadAsync(invocation, office, details.Run.RunId, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
@@ -189,6 +192,8 @@ internal static class RunsCommand
                             invocation.Output.Line(
                                 $"dead letter  {letter.Id}, {letter.Reason}: {letter.Detail} (`coordination dead-letters show {letter.Id}`)"
                             );
+                        foreach (var step in details.Transcript ?? [])
+                            new TranscriptPrinter(invocation.Output).Print(step);
                     }
                 );
                 return ExitCode.Ok;

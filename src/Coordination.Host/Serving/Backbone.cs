@@ -67,6 +67,8 @@ internal static class Backbone
         services.AddOperations();
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<AgentTypeReads>();
+        services.AddSingleton<RunPageReads>();
+        services.AddSingleton<TranscriptReads>();
         services.AddSingleton(all => new TeamDesk(all.GetRequiredService<StoreDataSource>().Pool, all.GetRequiredService<TeamStore>()));
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();

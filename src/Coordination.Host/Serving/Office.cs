@@ -69,6 +69,7 @@ internal sealed class Office : IAsyncDisposable
     public AgentTypeReads Agents => services.GetRequiredService<AgentTypeReads>();
 
     public RunExporter Exporter => services.GetRequiredService<RunExporter>();
+    public TranscriptReads Transcripts => services.GetRequiredService<TranscriptReads>();
 
     public AuditReads Audit => services.GetRequiredService<AuditReads>();
 

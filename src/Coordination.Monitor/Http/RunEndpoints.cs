@@ -152,6 +152,7 @@ internal static class RunEndpoints
                 );
             }
         );
+        run.MapTranscript();
         run.MapGet("/steps/{step}/contents", ContentsAsync).Requires(MonitorRole.PayloadReader);
         run.MapGet("/export", ExportAsync);
         run.MapGet(
@@ -298,6 +299,7 @@ internal static class RunEndpoints
         int? at,
         HttpContext context,
         RunPageReads page,
+        TranscriptReads transcripts,
         IAuditTrail audit,
         CancellationToken stop
     )
@@ -312,7 +314,7 @@ internal static class RunEndpoints
         return Answer.Of(
             new StepContents(
                 RunPayloads.Of(file, [.. bodies.Where(body => body.StepId == step)]).Rows,
-                await page.CallBodiesAsync(file, step, stop)
+                await transcripts.CallBodiesAsync(file, step, stop)
             )
         );
     }

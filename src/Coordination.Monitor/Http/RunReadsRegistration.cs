@@ -11,6 +11,8 @@ internal static class RunReadsRegistration
         services.AddSingleton<RunEffectReads>();
         services.AddSingleton<RunWaitReads>();
         services.AddSingleton<RunTreeReads>();
+        services.AddSingleton<DescendantReads>();
+        services.AddSingleton<TranscriptReads>();
         services.AddSingleton<RunResolve>();
         services.AddSingleton<RunExporter>();
         services.AddSingleton<LiveFeed>();

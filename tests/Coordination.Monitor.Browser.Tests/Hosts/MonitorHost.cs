@@ -62,6 +62,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         builder.Services.ConfigureWorkers(workers => workers.ShutdownGrace = TimeSpan.Zero);
         if (options.WithAgents)
             Fleet.AddTo(builder.Services);
+        options.Services?.Invoke(builder.Services);
         builder.Services.AddCoordinationMonitor(monitor =>
         {
             monitor.Policy = "look";
@@ -180,7 +181,10 @@ internal sealed class MonitorHost : IAsyncDisposable
     }
 }
 
-internal sealed record MonitorHostOptions(bool WithAgents = true, int ConfirmAbove = 5);
+internal sealed record MonitorHostOptions(bool WithAgents = true, int ConfirmAbove = 5)
+{
+    public Action<IServiceCollection>? Services { get; init; }
+}
 
 /// <summary>Who looks, in a cookie: a browser sends it with everything, the live stream of a shared worker too.</summary>
 internal static class SignIn

@@ -25,7 +25,7 @@ import {
   timers,
   voterRows,
 } from './mock/fleet.mjs'
-import { decided, decisions, notices, stepContents } from './mock/decisions.mjs'
+import { decided, decisions, notices, transcript } from './mock/decisions.mjs'
 import { beat, operate, operations } from './mock/operations.mjs'
 import { eventsOf, graphOf, journalOf, messagesOf, stateOf, stepsOf, timelineOf, waitsOf } from './mock/run.mjs'
 
@@ -450,10 +450,10 @@ const gets = [
     }),
   ],
   [
-    /^\/runs\/([^/]+)\/steps\/([^/]+)\/contents$/,
-    () => {
+    /^\/runs\/([^/]+)\/transcript$/,
+    url => {
       need('payload-reader')
-      return stepContents()
+      return transcript(url.searchParams.get('step') ?? 'draft')
     },
   ],
   [/^\/decisions$/, () => (mode.empty ? { rows: [], total: 0 } : decisions())],

@@ -109,6 +109,6 @@ internal sealed class RunTreeReads(Reads reads)
         $"CASE WHEN h.event = '{HistoryEvents.UndoRequested}' THEN 'being undone' WHEN {sql.Contains("COALESCE(h.detail, '')", "'\"left\"'")} THEN 'partly undone' ELSE 'undone' END";
 
     /// <summary>Of an earlier moment only the run's own history would tell more than whether it had ended.</summary>
-    private static string Status(string status, DateTimeOffset? ended, DateTimeOffset? moment) =>
+    public static string Status(string status, DateTimeOffset? ended, DateTimeOffset? moment) =>
         moment is null || ended <= moment ? status : "running";
 }

@@ -112,20 +112,50 @@ export const notices = () => ({
     notice(4, { status: 'undelivered', tries: 31, error: 'no answer within 10 s' }),
   ],
 })
-export const stepContents = () => ({
-  payloads: [
-    { stepId: 'draft', kind: 'input', body: { ticket: 'TKT-1250', cents: 12900 }, bytes: 36, at: ago(600), seq: 2 },
-    { stepId: 'draft', kind: 'output', body: { answer: 'refund it' }, bytes: 22, at: ago(590), seq: 3 },
-  ],
-  calls: [
+const said = (role, text) => [{ role, parts: [{ kind: 'text', text, tool: null }] }]
+export const transcript = stepId => ({
+  next: null,
+  rows: [
     {
-      seq: 1,
-      asked: {
-        instructions: 'You answer support tickets.',
-        messages: [{ role: 'user', contents: [{ $type: 'text', text: 'The parcel never came.' }] }],
-      },
-      answered: { messages: [{ role: 'assistant', contents: [{ $type: 'text', text: 'Refund it.' }] }] },
-      bytes: 210,
+      stepId,
+      agentType: 'coder',
+      status: 'done',
+      reason: null,
+      detail: null,
+      notice: null,
+      payloads: [
+        { stepId, kind: 'input', body: { ticket: 'TKT-1250', cents: 12900 }, bytes: 36, at: ago(600), seq: 2 },
+        { stepId, kind: 'output', body: { answer: 'refund it' }, bytes: 22, at: ago(590), seq: 3 },
+      ],
+      entries: [
+        {
+          seq: 1,
+          attempt: 1,
+          compensating: false,
+          tool: null,
+          note: null,
+          call: {
+            number: 1,
+            model: 'large-1',
+            instructions: 'You answer support tickets.',
+            options: 'temperature: 0.2',
+            prompt: said('user', 'The parcel never came.'),
+            promptNote: null,
+            answer: said('assistant', 'Refund it.'),
+            answerNote: null,
+            finishReason: 'stop',
+            outcome: {
+              status: 'succeeded',
+              code: null,
+              detail: null,
+              inputTokens: 800,
+              outputTokens: 12,
+              costMicroUsd: 2580,
+              durationMs: 900,
+            },
+          },
+        },
+      ],
     },
   ],
 })

@@ -600,6 +600,76 @@ export interface CallContents {
   answered: unknown
   /** Of both; more than 128 KB are not sent. */ bytes: number
 }
+// GET /runs/{id}/transcript?step=&after=&limit=&at=  (payload-reader; audited)
+export interface TranscriptPage {
+  rows: StepTranscript[]
+  next: string | null
+}
+export interface StepTranscript {
+  stepId: string
+  agentType: string
+  status: StepStatus
+  reason: string | null
+  detail: string | null
+  payloads: Payload[]
+  entries: TranscriptEntry[]
+  /** Why entries are missing. */ notice: string | null
+}
+export interface TranscriptEntry {
+  seq: number
+  attempt: number
+  compensating: boolean
+  call: TranscriptCall | null
+  /** A call that the agent made itself. */ tool: TranscriptTool | null
+  note: string | null
+}
+export interface TranscriptCall {
+  number: number
+  model: string
+  /** Null unless they have changed, as are the options. */ instructions: string | null
+  options: string | null
+  /** The new messages. */ prompt: TranscriptMessage[]
+  promptNote: string | null
+  answer: TranscriptMessage[]
+  answerNote: string | null
+  finishReason: string | null
+  outcome: TranscriptOutcome | null
+}
+export interface TranscriptMessage {
+  role: string
+  parts: TranscriptPart[]
+}
+export interface TranscriptPart {
+  kind: 'text' | 'reasoning' | 'tool' | 'other'
+  text: string | null
+  tool: TranscriptTool | null
+}
+export interface TranscriptTool {
+  name: string
+  arguments: unknown
+  result: unknown
+  outcome: TranscriptOutcome | null
+  tries: number
+}
+export interface TranscriptOutcome {
+  status: string | null
+  code: string | null
+  detail: string | null
+  inputTokens: number | null
+  outputTokens: number | null
+  costMicroUsd: number | null
+  durationMs: number | null
+}
+// GET /runs/{id}/descendants?at=
+export interface Descendants {
+  rows: Descendant[]
+}
+export interface Descendant {
+  parentRunId: Guid
+  run: ChildView
+  /** How many child runs it has, listed or not. */ children: number
+  cost: Spend | null
+}
 // GET /runs/{id}/audit · /audit?after=&limit=&actor=&kind=&run=
 export interface AuditPage {
   rows: AuditRow[]

@@ -7,7 +7,7 @@ import { useRun } from './context'
 import css from './run.module.css'
 
 /** The runs that a step has called, by the names it gave them. */
-export const Called = ({ step }: { step: string }) => {
+export const Called = ({ step, view = '' }: { step: string; view?: string }) => {
   const runs = useRun().detail.children?.rows.filter(run => run.stepId === step) ?? []
   return (
     runs.length > 0 && (
@@ -15,7 +15,7 @@ export const Called = ({ step }: { step: string }) => {
         {runs.map(run => (
           <li key={run.runId}>
             <Chip mark={runMarks[run.status] ?? unknownMark(run.status)} />
-            <Link href={`/runs/${run.runId}`}>
+            <Link href={`/runs/${run.runId}${view}`}>
               <Untrusted text={run.call ?? run.name} line />
             </Link>
             {run.undone && <span className="muted"> {run.undone}</span>}

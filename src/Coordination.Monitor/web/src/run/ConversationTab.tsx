@@ -1,119 +1,163 @@
-import { hasRole, still, useApi, useMe, usePages } from '../api/queries'
-import type { JournalPage, StepContents } from '../api/types'
-import { Tag } from '../ui/Chip'
-import control from '../ui/control.module.css'
-import { bytes, compact, duration, plural } from '../ui/format'
-import { groupBy } from '../ui/groupBy'
+import { Link } from 'wouter'
+import { hasRole, still, useMe, usePages } from '../api/queries'
+import type { JournalPage, StepTranscript, TranscriptPage } from '../api/types'
+import { Button } from '../ui/Button'
+import { Chip, Glyph, Tag } from '../ui/Chip'
+import { compact, duration, plural, spendText } from '../ui/format'
+import { AgentLink } from '../ui/Linked'
+import { stepMark } from '../ui/marks'
 import { revealedText } from '../ui/revealed'
 import { Untrusted } from '../ui/Untrusted'
 import { useParam } from '../ui/urlState'
 import { Empty, More, View } from '../ui/View'
-import { callCost, callsOf, type StepCall } from './calls'
-import { asOf, useRun } from './context'
-import { transcriptOf, turnsOf } from './conversation'
-import css from './step.module.css'
-import { Turns } from './Turns'
+import { Called } from './Called'
+import { callCost, callsOf, spentIn } from './calls'
+import { asOf, transcriptHref, useRun } from './context'
+import { Bodies, Entries } from './Transcript'
+import css from './transcript.module.css'
 
-const Transcript = ({ step, calls }: { step: string; calls: readonly StepCall[] }) => {
+const Step = ({ step }: { step: StepTranscript }) => {
   const { id, at } = useRun()
-  const { data: me } = useMe()
-  const mayRead = hasRole(me, 'payload-reader')
-  // Each read is audited, so it does not follow live updates. A new call remounts this component, which reads again.
-  const query = useApi<StepContents>(still, asOf(`/runs/${id}/steps/${step}/contents`, at), { enabled: mayRead })
-  const contents = calls.map(call => {
-    const parts = query.data?.calls.filter(one => call.seqs.includes(one.seq)) ?? []
-    return {
-      asked: parts.find(one => turnsOf(one.asked))?.asked,
-      answered: parts.find(one => turnsOf(one.answered))?.answered,
-      size: parts.length === 0 ? null : parts.reduce((sum, one) => sum + one.bytes, 0),
-    }
-  })
-  const turns = transcriptOf(contents)
-  const gap = ({ asked, answered, size }: (typeof contents)[number]): string | null =>
-    !query.data || asked
-      ? null
-      : size === null
-        ? 'No messages were loaded for this call. Reload the page if the call is new.'
-        : answered
-          ? 'The prompt was not stored. Agents store prompts of up to 64 KB if KeepPrompts is set.'
-          : `The contents of this call (${bytes(size)}) cannot be shown as messages.`
+  const spent = spentIn(step.entries)
   return (
-    <>
-      <p className="muted">
-        {!mayRead
-          ? 'Reading the messages requires the payload-reader role.'
-          : query.error
-            ? `The messages could not be loaded: ${query.error.message}`
-            : 'The audit log records that you read these messages.'}
-      </p>
-      <ol className={css.calls} data-testid="conversation">
-        {calls.map((call, index) => (
-          <li key={call.seqs[0]} className={css.call}>
-            <div className="row">
-              <strong className="truncate">
-                Call {index + 1}: <Untrusted text={call.name} line />
-              </strong>
-              {call.code && <Tag tone="bad">{revealedText(call.code)}</Tag>}
-              <span className="grow" />
-              <span className={css.figures}>
-                {call.tokens && (
-                  <span>
-                    {compact(call.tokens[0])} in · {compact(call.tokens[1])} out
-                  </span>
-                )}
-                {call.paid && <span>{callCost(call)}</span>}
-                {call.durationMs !== null && <span>{duration(call.durationMs)}</span>}
-              </span>
-            </div>
-            {call.detail && <Untrusted text={call.detail} max={240} />}
-            {!call.code && contents[index] && gap(contents[index]) && <p className="muted">{gap(contents[index])}</p>}
-            {!!turns[index]?.length && <Turns turns={turns[index]} max={2_000} />}
-          </li>
-        ))}
-      </ol>
-    </>
+    <section className={css.step} data-testid="step-transcript" aria-label={`Step ${revealedText(step.stepId)}`}>
+      <header className="row">
+        <h2 className="truncate">
+          <Link href={transcriptHref(id, step.stepId, at)}>
+            <Untrusted text={step.stepId} line />
+          </Link>
+        </h2>
+        <Chip mark={stepMark(step.status)} />
+        <AgentLink type={step.agentType} />
+        <span className="grow" />
+        {spent.calls > 0 && (
+          <span className={css.figures}>
+            <span>{plural(spent.calls, 'model call')}</span>
+            <span>
+              {compact(spent.input)} in · {compact(spent.output)} out
+            </span>
+            <span title="Cost of the model calls">{spendText(spent)}</span>
+          </span>
+        )}
+      </header>
+      <Bodies payloads={step.payloads} kinds={['input']} />
+      <Entries entries={step.entries} />
+      {step.notice !== null && (
+        <p className="muted">
+          <Untrusted text={step.notice} />
+        </p>
+      )}
+      <Called step={step.stepId} view="/conversation" />
+      <Bodies payloads={step.payloads} kinds={['answer', 'output', 'undo-input']} />
+      {step.reason !== null && (
+        <p className={css.failure}>
+          <Untrusted text={step.detail === null ? step.reason : `${step.reason}: ${step.detail}`} />
+        </p>
+      )}
+    </section>
   )
 }
 
-/** The model calls of one step as a transcript. */
-export const ConversationTab = () => {
+const Transcripts = ({ step }: { step: string }) => {
+  const { id, at, detail } = useRun()
+  // Each read is audited, so it does not follow live updates.
+  const query = usePages<TranscriptPage>(still, asOf(`/runs/${id}/transcript${step ? `?step=${encodeURIComponent(step)}` : ''}`, at))
+  return (
+    <View query={{ ...query, data: query.isPlaceholderData ? undefined : query.data }} what="the transcript">
+      {data => {
+        const steps = data.pages.flatMap(page => page.rows)
+        const isBehind = steps.some(one => detail.steps.some(now => now.stepId === one.stepId && now.status !== one.status))
+        return (
+          <div className="stack" data-testid="conversation">
+            <p className="muted row">
+              The audit log records that you read this.
+              {at === null && (detail.run.endedAt === null || isBehind) && (
+                <Button small icon="retry" onClick={() => void query.refetch()}>
+                  Load new messages
+                </Button>
+              )}
+            </p>
+            {steps.map(one => (
+              <Step key={one.stepId} step={one} />
+            ))}
+            <More query={query} shown={steps.length} />
+          </div>
+        )
+      }}
+    </View>
+  )
+}
+
+/** The model calls without their contents, for a viewer who may not read payloads. */
+const CallList = ({ step }: { step: string }) => {
   const { id, topic, at } = useRun()
-  const [picked, pick] = useParam('step')
   const journal = usePages<JournalPage>(topic, asOf(`/runs/${id}/journal`, at))
   return (
     <View query={journal} what="the journal">
       {data => {
         const rows = data.pages.flatMap(page => page.rows)
-        const steps = [...groupBy(rows, row => row.stepId)]
-          .map(([step, own]) => ({ step, calls: callsOf(own).filter(call => call.kind === 'model') }))
-          .filter(({ calls }) => calls.length > 0)
-        const current = steps.find(({ step }) => step === picked) ?? steps[0]
+        const steps = new Map(rows.map(row => [row.seq, row.stepId]))
+        const calls = callsOf(rows.filter(row => !step || row.stepId === step)).filter(call => call.kind === 'model')
         return (
-          <div className={`stack ${css.conversation}`}>
-            {current ? (
-              <>
-                <label className="row">
-                  Step
-                  <select className={control.input} value={current.step} onChange={event => pick(event.target.value)}>
-                    {steps.map(({ step, calls }) => (
-                      <option key={step} value={step}>
-                        {revealedText(step)} ({plural(calls.length, 'model call')})
-                      </option>
-                    ))}
-                  </select>
-                </label>
-                <Transcript key={`${current.step} ${current.calls.at(-1)?.seqs.at(-1)}`} {...current} />
-              </>
-            ) : (
+          <div className="stack" data-testid="conversation">
+            <p className="muted">Reading inputs, messages and outputs requires the payload-reader role.</p>
+            {calls.length === 0 ? (
               <Empty
                 icon="agents"
-                title={journal.hasNextPage ? 'The journal entries loaded so far have no model call' : 'This run has not called a model'}
+                title={journal.hasNextPage ? 'The journal entries loaded so far have no model call' : 'No model calls'}
               />
+            ) : (
+              <ol className={css.entries}>
+                {calls.map(call => (
+                  <li key={call.seqs[0]}>
+                    <div className="row">
+                      <strong className="truncate">
+                        <Untrusted text={`${steps.get(call.seqs[0] ?? 0)}: ${call.name}`} line />
+                      </strong>
+                      {call.code && <Tag tone="bad">{revealedText(call.code)}</Tag>}
+                      <span className="grow" />
+                      <span className={css.figures}>
+                        {call.tokens && (
+                          <span>
+                            {compact(call.tokens[0])} in · {compact(call.tokens[1])} out
+                          </span>
+                        )}
+                        {call.paid && <span>{callCost(call)}</span>}
+                        {call.durationMs !== null && <span>{duration(call.durationMs)}</span>}
+                      </span>
+                    </div>
+                    {call.detail && <Untrusted text={call.detail} max={240} />}
+                  </li>
+                ))}
+              </ol>
             )}
             <More query={journal} shown={rows.length} />
           </div>
         )
       }}
     </View>
+  )
+}
+
+/** The input, conversation and output of every step in order, or of the step in the address. */
+export const ConversationTab = () => {
+  const { id, at, detail } = useRun()
+  const { data: me } = useMe()
+  const [step] = useParam('step')
+  return (
+    <div className={css.page}>
+      <nav className={css.index} aria-label="Steps of the transcript">
+        <Link href={asOf(`/runs/${id}/conversation`, at)} aria-current={step ? undefined : 'page'}>
+          All steps
+        </Link>
+        {detail.steps.map(one => (
+          <Link key={one.stepId} href={transcriptHref(id, one.stepId, at)} aria-current={one.stepId === step ? 'page' : undefined}>
+            <Glyph mark={stepMark(one.status)} />
+            <Untrusted text={one.stepId} line />
+          </Link>
+        ))}
+      </nav>
+      {me && (hasRole(me, 'payload-reader') ? <Transcripts step={step} /> : <CallList step={step} />)}
+    </div>
   )
 }

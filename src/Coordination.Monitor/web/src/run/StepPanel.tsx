@@ -1,25 +1,22 @@
 import { useEffect, useRef } from 'react'
 import { Link } from 'wouter'
 import { hasRole, still, useApi, useMe } from '../api/queries'
-import type { CallContents, StepCalls, StepContents, TimelineBar, TimelineLane } from '../api/types'
+import type { StepCalls, StepTranscript, TimelineBar, TimelineLane, TranscriptEntry, TranscriptPage } from '../api/types'
 import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
-import { bytes, compact, duration, spendText } from '../ui/format'
+import { compact, duration, spendText } from '../ui/format'
 import { Icon, type IconName } from '../ui/Icon'
-import { Json } from '../ui/Json'
-import { words } from '../ui/marks'
 import { Facts } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { View } from '../ui/View'
 import { callCost, callsOf, callState, spentOn, type StepCall } from './calls'
-import { asOf, useRun } from './context'
-import { turnsOf } from './conversation'
+import { asOf, transcriptHref, useRun } from './context'
 import { Took, Worked } from './Moment'
 import css from './step.module.css'
 import { timeIn, worked } from './timelineLayout'
-import { Turns } from './Turns'
+import { Bodies, Body, Exchange } from './Transcript'
 import { barDetail, barOutcome, barPhase } from './words'
 
 const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string]> = {
@@ -29,45 +26,17 @@ const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string
   value: ['copy', 'Recorded value'],
   word: ['person', 'Manual resolution'],
 }
-const payloadTitles: Record<string, string> = {
-  input: 'Input',
-  'undo-input': 'Compensation input',
-  answer: 'Human answer',
-  output: 'Output',
-}
 
-const Body = ({ title, value, max = 1_200 }: { title: string; value: unknown; max?: number }) => (
-  <div className={css.body}>
-    <h3>{title}</h3>
-    <Json value={value} label={title} max={max} />
-  </div>
+/** A tool that a model called has no entry of its own: it stands in the model's answer. */
+const Contents = ({ entry: { call, tool } }: { entry: TranscriptEntry }) => (
+  <>
+    {call && <Exchange call={call} />}
+    {tool && tool.arguments !== null && <Body title="Input" value={tool.arguments} max={600} />}
+    {tool && tool.result !== null && <Body title="Output" value={tool.result} max={600} />}
+  </>
 )
 
-/** What a call was given and returned; of a model, who said what. */
-const Exchange = ({ contents, kind }: { contents: CallContents; kind: StepCall['kind'] }) => {
-  const parts = [
-    ['Input', contents.asked],
-    ['Output', contents.answered],
-  ] as const
-  return (
-    <>
-      {contents.bytes > 0 && parts.every(([, value]) => value === null || value === undefined) && (
-        <span className="muted">{bytes(contents.bytes)}: too large to show here</span>
-      )}
-      {parts.map(([title, value]) => {
-        const turns = kind === 'model' ? turnsOf(value) : null
-        // Without its prompt a model's call was given no more than the model's name.
-        return value === null || value === undefined || (kind === 'model' && title === 'Input' && !turns) ? null : turns ? (
-          <Turns key={title} turns={turns} max={800} />
-        ) : (
-          <Body key={title} title={title} value={value} max={600} />
-        )
-      })}
-    </>
-  )
-}
-
-const Call = ({ call, other, contents }: { call: StepCall; other: boolean; contents: readonly CallContents[] }) => {
+const Call = ({ call, other, contents }: { call: StepCall; other: boolean; contents: readonly TranscriptEntry[] }) => {
   const [icon, what] = callKinds[call.kind]
   const state = callState(call)
   return (
@@ -94,13 +63,13 @@ const Call = ({ call, other, contents }: { call: StepCall; other: boolean; conte
       {call.code && <code>{call.code}</code>}
       {call.detail && <Untrusted text={call.detail} max={240} />}
       {contents.map(one => (
-        <Exchange key={one.seq} contents={one} kind={call.kind} />
+        <Contents key={one.seq} entry={one} />
       ))}
     </li>
   )
 }
 
-const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineLane; bar: TimelineBar; contents?: StepContents }) => {
+const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineLane; bar: TimelineBar; contents?: StepTranscript }) => {
   const { detail } = useRun()
   // Undoing is counted on after the attempts; for a person its first try is its first.
   const before = lane.undo ? (detail.steps.find(step => step.stepId === lane.stepId)?.attempt ?? 0) : 0
@@ -136,7 +105,7 @@ const Calls = ({ data, lane, bar, contents }: { data: StepCalls; lane: TimelineL
                 key={call.seqs[0]}
                 call={call}
                 other={bar.attempt !== null && call.attempt !== bar.attempt}
-                contents={contents?.calls.filter(one => call.seqs.includes(one.seq)) ?? []}
+                contents={contents?.entries.filter(one => call.seqs.includes(one.seq)) ?? []}
               />
             ))}
           </ol>
@@ -198,20 +167,15 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
   const planned = detail.steps.find(one => one.stepId === lane.stepId)
   const { data: me } = useMe()
   const panel = useRef<HTMLElement>(null)
-  const path = `/runs/${id}/steps/${lane.stepId}`
-  const calls = useApi<StepCalls>(topic, asOf(`${path}/calls`, at), { keep: true })
+  const calls = useApi<StepCalls>(topic, asOf(`/runs/${id}/steps/${lane.stepId}/calls`, at), { keep: true })
   const reads = shown && hasRole(me, 'payload-reader')
-  const contents = useApi<StepContents>(still, asOf(`${path}/contents`, at), { enabled: reads })
+  const contents = useApi<TranscriptPage>(still, asOf(`/runs/${id}/transcript?step=${lane.stepId}`, at), { enabled: reads })
   // In a narrow window it lies below the time line.
   useEffect(() => {
     panel.current?.scrollIntoView({ block: 'nearest' })
   }, [lane.stepId, lane.undo])
-  const payloads = reads ? (contents.data?.payloads.filter(one => (one.kind === 'undo-input') === lane.undo) ?? []) : []
-  const told = (kind: string) => payloads.filter(one => one.kind === kind)
-  const bodies = (kinds: readonly string[]) =>
-    kinds.flatMap(kind =>
-      told(kind).map(one => <Body key={`${kind} ${one.seq}`} title={payloadTitles[kind] ?? words(kind)} value={one.body} />),
-    )
+  const transcript = reads ? contents.data?.rows[0] : undefined
+  const bodies = (kinds: readonly string[]) => <Bodies payloads={transcript?.payloads ?? []} kinds={kinds} />
   return (
     // Escape closes it from anywhere inside.
     // eslint-disable-next-line jsx-a11y/no-noninteractive-element-interactions
@@ -278,6 +242,7 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
           ],
           bar.ballotId !== null && ['Ballot', <Link href={`/consensus/${bar.ballotId}`}>open</Link>],
           ['State', <Link href={`/runs/${id}/state?at=${bar.seq}`}>before and after</Link>],
+          ['Transcript', <Link href={transcriptHref(id, lane.stepId, at)}>open</Link>],
         ]}
       />
       <Totals bars={lane.bars} />
@@ -285,9 +250,9 @@ export const StepPanel = ({ lane, bar, queued, place: [index, of], step, close, 
       {reads && contents.error && <p className="muted">The inputs and outputs could not be loaded: {contents.error.message}</p>}
       {bodies(lane.undo ? ['undo-input'] : ['input', 'answer'])}
       <View query={calls} what="its calls" rows={3}>
-        {data => <Calls data={data} lane={lane} bar={bar} contents={reads ? contents.data : undefined} />}
+        {data => <Calls data={data} lane={lane} bar={bar} contents={transcript} />}
       </View>
-      {bodies(['output'])}
+      {!lane.undo && bodies(['output'])}
     </aside>
   )
 }

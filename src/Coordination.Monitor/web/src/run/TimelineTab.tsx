@@ -1,9 +1,11 @@
 import { useMemo, useState } from 'react'
+import { Link } from 'wouter'
 import { useApi } from '../api/queries'
 import type { Timeline, TimelineBar, TimelineLane } from '../api/types'
 import { Glyph } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { duration } from '../ui/format'
+import { Icon } from '../ui/Icon'
 import { AgentLink } from '../ui/Linked'
 import { stepMark, suspensionMark, words } from '../ui/marks'
 import { usePrefs } from '../ui/prefs'
@@ -16,7 +18,8 @@ import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
 import { Called, MoreCalled } from './Called'
-import { asOf, useRun } from './context'
+import { StepChildren } from './ChildLanes'
+import { asOf, transcriptHref, useRun } from './context'
 import { Took } from './Moment'
 import { NotExecuted } from './Reruns'
 import css from './run.module.css'
@@ -57,6 +60,16 @@ const tickName = (tick: Placed['ticks'][number], before?: Placed['ticks'][number
 const startsRetry = (bars: readonly PlacedBar[], index: number): boolean => {
   const attempt = bars[index]?.bar.attempt ?? 1
   return attempt > 1 && !bars.slice(0, index).some(({ bar }) => bar.kind === 'suspended' && bar.attempt === attempt)
+}
+
+const TranscriptLink = ({ step }: { step: string }) => {
+  const { id, at } = useRun()
+  const label = `Transcript of ${revealedText(step)}`
+  return (
+    <Link href={transcriptHref(id, step, at)} className={css.read} aria-label={label} title={label}>
+      <Icon name="text" />
+    </Link>
+  )
 }
 
 const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (seq: number | null) => void }) => (
@@ -146,8 +159,9 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
           <div className={css.laneEnd}>
             {tries > 1 && <span title={lane.undo ? `compensated at attempt ${tries}` : `${tries} attempts`}>↻ {tries}</span>}
             <span>{bars.length > 0 ? duration(ms) : mark.word}</span>
+            <TranscriptLink step={lane.stepId} />
           </div>
-          {!lane.undo && <Called step={lane.stepId} />}
+          {!lane.undo && <StepChildren step={lane.stepId} placed={placed} />}
         </div>
       )
     })}

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { JournalRow } from '../api/types'
 import { callsOf, callState, rowCost, spentOn } from './calls'
-import { turnsOf } from './conversation'
 
 const row = (seq: number, kind: string, more: Partial<JournalRow> = {}): JournalRow => ({
   seq,
@@ -73,35 +72,4 @@ describe('the calls of a step', () => {
     expect([timedOut, { ...timedOut, code: 'RATE_LIMITED' }, row(5, 'outcome')].map(rowCost)).toEqual(['unknown', '–', '–'])
     expect(spentOn(callsOf([row(1, 'intent')]))).toBeNull()
   })
-})
-
-describe('a conversation with a model', () => {
-  it('is shown as turns, the instructions first', () =>
-    expect(
-      turnsOf({
-        model: 'm-1',
-        prompt: {
-          instructions: 'Be brief.',
-          messages: [
-            { role: 'user', contents: [{ $type: 'text', text: 'How much?' }] },
-            { role: 'assistant', contents: [{ $type: 'functionCall', callId: '1', name: 'price', arguments: { order: 7 } }] },
-            { role: 'tool', contents: [{ $type: 'functionResult', callId: '1', result: 90 }] },
-          ],
-        },
-      }),
-    ).toEqual([
-      { role: 'system', text: 'Be brief.' },
-      { role: 'user', text: 'How much?' },
-      { role: 'assistant', text: 'Tool call: price({"order":7})' },
-      { role: 'tool', text: 'Tool result: 90' },
-    ]))
-  it('is left as it is where it is none, whatever it may be', () =>
-    expect([null, 'text', [], {}, { messages: 'none' }, { messages: [] }].map(turnsOf)).toEqual([null, null, null, null, null, null]))
-  it('survives messages that are nothing of the kind', () =>
-    expect(turnsOf({ messages: [null, 7, { role: 3, contents: 'x' }, { contents: [null] }] })?.map(turn => turn.role)).toEqual([
-      'unknown',
-      'unknown',
-      'unknown',
-      'unknown',
-    ]))
 })

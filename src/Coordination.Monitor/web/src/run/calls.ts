@@ -1,4 +1,4 @@
-import type { JournalRow } from '../api/types'
+import type { JournalRow, TranscriptEntry } from '../api/types'
 import { money } from '../ui/format'
 import { effectMark } from '../ui/marks'
 
@@ -73,6 +73,18 @@ export const spentOn = (calls: readonly StepCall[]): { input: number; output: nu
         microUsd: asked.reduce((sum, call) => sum + (call.costMicroUsd ?? 0), 0),
         unknownCalls: asked.filter(call => call.costMicroUsd === null).length,
       }
+}
+
+/** Sums the model calls of a transcript. */
+export const spentIn = (entries: readonly TranscriptEntry[]) => {
+  const outcomes = entries.flatMap(entry => entry.call?.outcome ?? [])
+  return {
+    calls: entries.filter(entry => entry.call).length,
+    input: outcomes.reduce((sum, one) => sum + (one.inputTokens ?? 0), 0),
+    output: outcomes.reduce((sum, one) => sum + (one.outputTokens ?? 0), 0),
+    microUsd: outcomes.reduce((sum, one) => sum + (one.costMicroUsd ?? 0), 0),
+    unknownCalls: outcomes.filter(one => one.costMicroUsd === null && one.code !== 'RATE_LIMITED').length,
+  }
 }
 
 /** The state of a call where it says more than that it was made. */

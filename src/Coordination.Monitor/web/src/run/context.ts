@@ -17,3 +17,5 @@ export const useRun = (): RunContext => {
 }
 /** The same reading as of the moment chosen; the server leaves out what came later. */
 export const asOf = (path: string, at: number | null): string => (at === null ? path : `${path}${path.includes('?') ? '&' : '?'}at=${at}`)
+export const transcriptHref = (id: string, step: string, at: number | null): string =>
+  asOf(`/runs/${id}/conversation?step=${encodeURIComponent(step)}`, at)

@@ -1,0 +1,98 @@
+using System.Text.Json;
+using Coordination.Host.CommandLine;
+using Coordination.Monitor;
+using Coordination.Workers;
+
+namespace Coordination.Host.Runs;
+
+/// <summary>Prints a step's transcript. Text from agents and models is quoted, so that none of it passes for a line of the command.</summary>
+internal sealed class TranscriptPrinter(Output output)
+{
+    public void Print(StepTranscript step)
+    {
+        output.Line("");
+        Line("step", $"{step.StepId} ({step.AgentType}): {step.Status}");
+        Payloads(step, "input", "input");
+        var (attempt, compensating) = (1, false);
+        foreach (var entry in step.Entries)
+        {
+            if (entry.Compensating ? !compensating : entry.Attempt != attempt)
+                Line(entry.Compensating ? "compensation" : "attempt", entry.Compensating ? "" : $"{entry.Attempt}");
+            (attempt, compensating) = (entry.Attempt, entry.Compensating);
+            if (entry.Call is { } call)
+                Print(call);
+            if (entry.Tool is { } tool)
+                Print(tool);
+            Quote("note", entry.Note);
+        }
+        Line("note", step.Notice);
+        Payloads(step, "answer", "human answer");
+        Payloads(step, "output", "output");
+        Payloads(step, "undo-input", "compensation input");
+        Line("failure", step.Reason is null ? null : $"{step.Reason}: {step.Detail}");
+    }
+
+    private void Print(TranscriptCall call)
+    {
+        Line($"call {call.Number}", Summary(call.Model, call.Outcome, call.FinishReason is { } reason ? $"finish reason {reason}" : null));
+        Line("options", call.Options);
+        Line("note", call.PromptNote);
+        Quote("instructions", call.Instructions);
+        foreach (var message in call.Prompt.Concat(call.Answer))
+        {
+            foreach (var part in message.Parts)
+            {
+                if (part.Tool is { } tool)
+                    Print(tool);
+                // A role is the agent's text too, and must not stand where the labels are.
+                else if (part.Kind == "reasoning" || message.Role is "system" or "user" or "assistant")
+                    Quote(part.Kind == "reasoning" ? "reasoning" : message.Role, part.Text);
+                else
+                    Quote("message", $"({message.Role}) {part.Text}");
+            }
+        }
+        Line("note", call.AnswerNote);
+    }
+
+    private void Print(TranscriptTool tool)
+    {
+        Line("tool", tool is { Outcome: null, Result: not null } ? tool.Name : Summary(tool.Name, tool.Outcome, tool.Tries > 1 ? $"{tool.Tries} tries" : null));
+        Quote("arguments", TextOf(tool.Arguments));
+        Quote("result", TextOf(tool.Result));
+    }
+
+    private static string Summary(string name, TranscriptOutcome? outcome, string? more)
+    {
+        string?[] facts =
+        [
+            name,
+            outcome is null ? "no outcome recorded" : outcome.Status,
+            outcome?.Code is { } code ? $"{code}: {outcome.Detail}" : null,
+            outcome?.InputTokens is { } input ? $"{input:N0} tokens in, {outcome.OutputTokens ?? 0:N0} out" : null,
+            outcome?.CostMicroUsd is { } cost ? $"{new Spend(cost, 0, 1, 0, 0)}" : null,
+            outcome?.DurationMs is { } ms ? $"{ms:N0} ms" : null,
+            more,
+        ];
+        return string.Join(", ", facts.OfType<string>());
+    }
+
+    private void Payloads(StepTranscript step, string kind, string label)
+    {
+        foreach (var payload in step.Payloads.Where(payload => payload.Kind == kind))
+            Quote(label, TextOf(payload.Body));
+    }
+
+    private static string? TextOf(JsonElement? value) => value is { } json ? json.AsString() ?? ChatContents.Compact(json) : null;
+
+    private void Line(string label, string? text)
+    {
+        if (text is not null)
+            output.Line($"{label, -12} {text.ReplaceLineEndings(" ")}".TrimEnd());
+    }
+
+    private void Quote(string label, string? text)
+    {
+        if (text is not null)
+            output.Line($"{label}\n{Harmless.Quoted(text)}");
+    }
+}

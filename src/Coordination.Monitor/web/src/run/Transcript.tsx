@@ -1,0 +1,188 @@
+import type { Payload, TranscriptCall, TranscriptEntry, TranscriptMessage, TranscriptOutcome, TranscriptTool } from '../api/types'
+import { Tag } from '../ui/Chip'
+import { bytes, compact, duration, money, pretty } from '../ui/format'
+import { Icon } from '../ui/Icon'
+import { Json } from '../ui/Json'
+import { effectMark, words } from '../ui/marks'
+import { revealedText } from '../ui/revealed'
+import { Untrusted } from '../ui/Untrusted'
+import css from './transcript.module.css'
+
+const Note = ({ text }: { text: string | null }) =>
+  text !== null && (
+    <p className="muted">
+      <Untrusted text={text} />
+    </p>
+  )
+
+const Figures = ({ outcome }: { outcome: TranscriptOutcome | null }) =>
+  outcome && (
+    <span className={css.figures}>
+      {outcome.inputTokens !== null && (
+        <span>
+          {compact(outcome.inputTokens)} in · {compact(outcome.outputTokens ?? 0)} out
+        </span>
+      )}
+      {outcome.costMicroUsd !== null ? (
+        <span>{money(outcome.costMicroUsd)}</span>
+      ) : (
+        outcome.inputTokens !== null && <span>cost unknown</span>
+      )}
+      {outcome.durationMs !== null && <span>{outcome.durationMs === 0 ? '< 1 ms' : duration(outcome.durationMs)}</span>}
+    </span>
+  )
+
+const Status = ({ outcome }: { outcome: TranscriptOutcome | null }) =>
+  outcome === null ? (
+    <Tag>no outcome recorded</Tag>
+  ) : outcome.code !== null ? (
+    <Tag tone="bad">{revealedText(outcome.code)}</Tag>
+  ) : (
+    outcome.status !== null && outcome.status !== 'succeeded' && <Tag tone="warn">{effectMark(outcome.status).word}</Tag>
+  )
+
+const Value = ({ label, value }: { label: string; value: unknown }) => {
+  const line = JSON.stringify(value) ?? ''
+  return (
+    value !== null && (
+      <div>
+        <span className={css.label}>{label}</span>
+        <Untrusted text={typeof value !== 'string' && line.length <= 160 ? line : pretty(value)} mono max={600} none="empty" />
+      </div>
+    )
+  )
+}
+
+/** A tool call with its result. */
+const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
+  <div className={css.card} data-testid="tool-card" data-failed={tool.outcome?.code ? true : undefined}>
+    <div className="row">
+      <Icon name="bolt" />
+      <strong className="truncate">
+        <Untrusted text={tool.name} line />
+      </strong>
+      {(tool.outcome !== null || tool.result === null) && <Status outcome={tool.outcome} />}
+      {tool.tries > 1 && <span className="muted">{tool.tries} tries</span>}
+      <span className="grow" />
+      <Figures outcome={tool.outcome} />
+    </div>
+    <div className={css.values}>
+      <Value label="Arguments" value={tool.arguments} />
+      <Value label="Result" value={tool.result ?? tool.outcome?.detail ?? null} />
+    </div>
+  </div>
+)
+
+const Said = ({ who, kind, text }: { who: string; kind: string; text: string | null }) => (
+  <div className={css.message} data-kind={kind}>
+    <span className={css.label}>
+      <Untrusted text={who} line />
+    </span>
+    <div>
+      <Untrusted text={text} max={kind === 'answer' ? 4_000 : 1_200} none="empty" />
+    </div>
+  </div>
+)
+
+const Messages = ({ messages, kind }: { messages: readonly TranscriptMessage[]; kind: 'prompt' | 'answer' }) =>
+  messages.flatMap((message, index) =>
+    message.parts.map((part, place) =>
+      part.tool ? (
+        <ToolCard key={`${index} ${place}`} tool={part.tool} />
+      ) : (
+        <Said
+          key={`${index} ${place}`}
+          who={part.kind === 'reasoning' ? 'reasoning' : message.role}
+          kind={part.kind === 'reasoning' ? 'reasoning' : kind}
+          text={part.text}
+        />
+      ),
+    ),
+  )
+
+/** What a model call adds to the conversation. */
+export const Exchange = ({
+  call,
+  quiet = false,
+}: {
+  call: TranscriptCall
+  /** The previous call had the same note. */ quiet?: boolean
+}) => (
+  <>
+    {!quiet && <Note text={call.promptNote} />}
+    <Note text={call.options} />
+    {call.instructions !== null && <Said who="instructions" kind="prompt" text={call.instructions} />}
+    <Messages messages={call.prompt} kind="prompt" />
+    <Messages messages={call.answer} kind="answer" />
+    <Note text={call.answerNote} />
+  </>
+)
+
+const usualFinish: ReadonlySet<string> = new Set(['stop', 'tool_calls'])
+
+const ModelCall = ({ call, quiet }: { call: TranscriptCall; quiet: boolean }) => (
+  <>
+    <div className="row">
+      <strong className="truncate">
+        Call {call.number}: <Untrusted text={call.model} line />
+      </strong>
+      <Status outcome={call.outcome} />
+      {call.finishReason !== null && (
+        <Tag tone={usualFinish.has(call.finishReason) ? undefined : 'warn'} title="Finish reason">
+          {revealedText(call.finishReason)}
+        </Tag>
+      )}
+      <span className="grow" />
+      <Figures outcome={call.outcome} />
+    </div>
+    <Exchange call={call} quiet={quiet} />
+    <Note text={call.outcome?.detail ?? null} />
+  </>
+)
+
+const phaseOf = (entry: TranscriptEntry | undefined): string => (entry?.compensating ? 'Compensation' : `Attempt ${entry?.attempt ?? 1}`)
+
+export const Entries = ({ entries }: { entries: readonly TranscriptEntry[] }) => {
+  const calls = entries.flatMap(entry => entry.call ?? [])
+  return (
+    entries.length > 0 && (
+      <ol className={css.entries}>
+        {entries.map((entry, index) => (
+          <li key={entry.seq}>
+            {phaseOf(entry) !== phaseOf(entries[index - 1]) && <h3>{phaseOf(entry)}</h3>}
+            {entry.call && <ModelCall call={entry.call} quiet={entry.call.promptNote === calls[entry.call.number - 2]?.promptNote} />}
+            {entry.tool && <ToolCard tool={entry.tool} />}
+            {entry.note !== null && <Said who="note" kind="note" text={entry.note} />}
+          </li>
+        ))}
+      </ol>
+    )
+  )
+}
+
+export const Body = ({ title, value, max = 1_200 }: { title: string; value: unknown; max?: number }) => (
+  <div className={css.body}>
+    <h3>{title}</h3>
+    <Json value={value} label={title} max={max} />
+  </div>
+)
+
+const payloadTitles: Record<string, string> = {
+  input: 'Input',
+  'undo-input': 'Compensation input',
+  answer: 'Human answer',
+  output: 'Output',
+}
+
+export const Bodies = ({ payloads, kinds }: { payloads: readonly Payload[]; kinds: readonly string[] }) =>
+  kinds.flatMap(kind =>
+    payloads
+      .filter(one => one.kind === kind)
+      .map(one => (
+        <Body
+          key={`${kind} ${one.seq}`}
+          title={`${payloadTitles[kind] ?? words(kind)}${one.bytes > 1_048_576 ? ` (${bytes(one.bytes)}, too large to show in full)` : ''}`}
+          value={one.body}
+        />
+      )),
+  )

@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Coordination.Contracts;
+
+namespace Coordination.Operations;
+
+/// <summary>
+/// Joins a model's tool calls with their results. A prompt names the call by its id. The journal has no such id, so its records are matched by the
+/// tool's name and the hash of the arguments. A record that could belong to several different calls is matched with none.
+/// </summary>
+internal sealed class ToolCards
+{
+    private const int MaxPending = 200;
+
+    private readonly Dictionary<string, TranscriptTool> byCallId = new(StringComparer.Ordinal);
+    private readonly List<Pending> pending = [];
+
+    /// <summary>Adds a call. <paramref name="answerOf"/> is the model call that has just requested it, or null if it stands in a prompt.</summary>
+    public TranscriptTool Requested(JsonElement content, int? answerOf)
+    {
+        var arguments = content.At("arguments");
+        var card = new TranscriptTool(Text.Bounded(content.At("name").AsString() ?? "tool", 200)) { Arguments = ChatContents.ValueOf(arguments) };
+        byCallId[content.At("callId").AsString() ?? ""] = card;
+        if (answerOf is { } call)
+        {
+            pending.Add(new Pending(card, call, HashOf(card.Arguments)));
+            pending.RemoveRange(0, Math.Max(0, pending.Count - MaxPending));
+        }
+        return card;
+    }
+
+    /// <summary>Gives a result from a message to its call. Returns false if no call waits for it.</summary>
+    public bool Told(JsonElement content)
+    {
+        if (!byCallId.TryGetValue(content.At("callId").AsString() ?? "", out var card))
+            return false;
+        card.Result = ChatContents.ValueOf(content.At("result")) ?? card.Result;
+        pending.RemoveAll(one => ReferenceEquals(one.Card, card));
+        return true;
+    }
+
+    /// <summary>Returns the calls that a record carries out: several if the model made equal calls in one turn, none if the agent made the call.</summary>
+    public List<TranscriptTool> Take(JournalRecord record)
+    {
+        var named = pending.FindAll(one => one.Card.Name == StopScopes.NameOfTool(record.Tool ?? ""));
+        var found = named.FindAll(one => one.ArgsHash is not null && one.ArgsHash == record.ArgsHash);
+        // The journal has the arguments as the function binds them, and the name that its effect declares. Either may differ from the model's.
+        if (found.Count == 0)
+            found = named is [_] ? named : pending.FindAll(one => one.ArgsHash == record.ArgsHash && ChatContents.SizeOf(one.Card.Arguments) > 2);
+        var taken = found.FindAll(one => one.Call == found[^1].Call && one.Card.Name == found[^1].Card.Name);
+        pending.RemoveAll(taken.Contains);
+        return taken.ConvertAll(one => one.Card);
+    }
+
+    private static string? HashOf(JsonElement? arguments)
+    {
+        try
+        {
+            return arguments is { } json ? Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(json))) : null;
+        }
+        catch (ArgumentException)
+        {
+            // Some code points have no normal form.
+            return null;
+        }
+    }
+
+    private sealed class Pending(TranscriptTool card, int call, string? argsHash)
+    {
+        public TranscriptTool Card => card;
+        public int Call => call;
+        public string? ArgsHash => argsHash;
+    }
+}

@@ -1,0 +1,216 @@
+using System.Text.Json;
+
+namespace Coordination.Operations;
+
+/// <summary>Turns the journal of one step into a transcript that has each message once. Pure. The records may contain anything.</summary>
+internal sealed class TranscriptBuilder
+{
+    /// <summary>The approximate limit on the size of a transcript, in characters.</summary>
+    public const int MaxSize = 8 * 1024 * 1024;
+
+    /// <summary>What an entry, a message or a part counts besides its text.</summary>
+    private const int Overhead = 100;
+
+    private readonly List<TranscriptEntry> entries = [];
+    private readonly KeptPrompts prompts = new();
+    private readonly ShownMessages shown = new();
+    private readonly ToolCards cards = new();
+    private readonly Dictionary<string, TranscriptCall> openCalls = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<TranscriptTool>> toolsByKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> callWithInstructions = new(StringComparer.Ordinal);
+    private readonly Dictionary<(UInt128, UInt128), (string Instructions, string Options)> settings = [];
+    private (string Instructions, string Options) previous = ("", "");
+    private int calls;
+
+    public IReadOnlyList<TranscriptEntry> Entries => entries;
+
+    public long Size { get; private set; }
+
+    /// <summary>Whether the size limit was reached, so that something may be missing.</summary>
+    public bool IsFull => Size >= MaxSize;
+
+    /// <param name="records">The step's records, oldest first.</param>
+    public static TranscriptBuilder Of(IEnumerable<JournalRecord> records)
+    {
+        var builder = new TranscriptBuilder();
+        foreach (var record in records.TakeWhile(_ => !builder.IsFull))
+            builder.Add(record);
+        return builder;
+    }
+
+    private void Add(JournalRecord record)
+    {
+        Size += Overhead + (record.Detail?.Length ?? 0);
+        if (record.Kind == JournalKind.Decision || record.Key is null)
+            AddDecision(record);
+        else if (!StopScopes.IsModelCall(record.Tool))
+            AddTool(record, record.Key);
+        else if (prompts.Add(record) is { } prompt)
+            openCalls[record.Key] = AddCall(record, prompt);
+        else
+            EndCall(openCalls.Remove(record.Key, out var call) ? call : AddCall(record, KeptPrompt.Missing(PromptGap.Removed)), record);
+    }
+
+    private static TranscriptEntry EntryOf(JournalRecord record) => new(record.Seq, record.Attempt, record.Compensating);
+
+    private static TranscriptOutcome OutcomeOf(JournalRecord record) =>
+        new(
+            record.Status,
+            record.Code,
+            record.Code is null ? null : record.Detail,
+            record.InputTokens,
+            record.OutputTokens,
+            record.CostMicroUsd,
+            record.DurationMs
+        );
+
+    /// <summary>Adds checkpoints, rejected answers and degradations. Times, ids and random numbers are left out.</summary>
+    private void AddDecision(JournalRecord record)
+    {
+        if (record.Code is not null)
+            entries.Add(EntryOf(record) with { Note = $"{record.Code}: {record.Detail}" });
+        else if (record.Result is not null)
+            entries.Add(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
+    }
+
+    private TranscriptCall AddCall(JournalRecord record, KeptPrompt prompt)
+    {
+        var number = ++calls;
+        var overlap = shown.Asked(number, prompt.Messages);
+        var (instructions, options) = prompt.IsEmpty ? previous : SettingsOf(prompt);
+        var call = new TranscriptCall(number)
+        {
+            Model = Text.Bounded(UntrustedJson.Parse(record.Args)?.At("model").AsString() ?? "model", 200),
+            Instructions = instructions == previous.Instructions ? null : Counted(Changed(instructions, number)),
+            Options = options == previous.Options ? null : Counted(options is "" ? "none" : options),
+            Prompt =
+            [
+                .. prompt
+                    .Messages.Where((_, index) => !overlap.Shared.Contains(index))
+                    .TakeWhile(_ => !IsFull)
+                    .Select(part => part.OmittedBytes is { } bytes ? Omitted(bytes) : MessageOf(part.Json, answerOf: null))
+                    .OfType<TranscriptMessage>(),
+            ],
+            PromptNote = prompt.Explanation ?? NoteOn(overlap, number),
+        };
+        previous = (instructions, options);
+        entries.Add(EntryOf(record) with { Call = call });
+        return call;
+    }
+
+    private (string Instructions, string Options) SettingsOf(KeptPrompt prompt)
+    {
+        var key = (prompt.Parts[0].Hash, prompt.Parts[1].Hash);
+        if (!settings.TryGetValue(key, out var known))
+        {
+            var instructions = prompt.Parts[0].OmittedBytes is null ? prompt.Options.At("instructions").AsString() : "(too large to keep)";
+            settings[key] = known = (ChatContents.Cut(instructions ?? ""), ChatContents.OptionsOf(prompt));
+        }
+        return known;
+    }
+
+    private string Changed(string instructions, int number) =>
+        instructions is "" ? "(none)"
+        : callWithInstructions.TryAdd(instructions, number) ? instructions
+        : $"(as in call {callWithInstructions[instructions]})";
+
+    private static string? NoteOn(ShownMessages.Overlap overlap, int number) =>
+        overlap switch
+        {
+            { Call: null } => null,
+            { Dropped: 0 } => overlap.Call == number - 1 ? null : $"Continues call {overlap.Call}.",
+            _ => $"The prompt repeats {overlap.Shared.Count} of the {overlap.Shared.Count + overlap.Dropped} messages of call {overlap.Call}.",
+        };
+
+    private TranscriptMessage Omitted(long bytes) =>
+        new("omitted", [new TranscriptPart("other", Counted($"A message of {bytes:N0} bytes was not kept."))]);
+
+    private void EndCall(TranscriptCall call, JournalRecord record)
+    {
+        call.Outcome = OutcomeOf(record);
+        call.Model = record.Model is { Length: > 0 } model ? model : call.Model;
+        var answer = UntrustedJson.Parse(record.Result) ?? default;
+        call.FinishReason = answer.At("finishReason").AsString() is { } reason ? Text.Bounded(reason, 100) : null;
+        var messages = new List<TranscriptMessage>();
+        foreach (var json in answer.At("messages").AsItems().TakeWhile(_ => !IsFull))
+        {
+            shown.Answered(call.Number, json);
+            if (MessageOf(json, call.Number) is { } message)
+                messages.Add(message);
+        }
+        call.Answer = messages;
+        if (messages.Count == 0 && record.Status == "succeeded")
+        {
+            call.AnswerNote =
+                record.Elsewhere is { } body ? NotLoaded(body)
+                : answer.At("messages").ValueKind == JsonValueKind.Array ? "The answer is empty."
+                : "The stored answer cannot be read.";
+        }
+    }
+
+    private TranscriptMessage? MessageOf(JsonElement message, int? answerOf)
+    {
+        Size += Overhead;
+        TranscriptPart[] parts =
+        [
+            .. message.At("contents").AsItems().TakeWhile(_ => !IsFull).Select(one => PartOf(one, answerOf)).OfType<TranscriptPart>(),
+        ];
+        return parts is [] ? null : new TranscriptMessage(Text.Bounded(message.At("role").AsString() ?? "unknown", 100), parts);
+    }
+
+    private TranscriptPart? PartOf(JsonElement content, int? answerOf)
+    {
+        var type = content.At("$type").AsString();
+        Size += Overhead + ChatContents.SizeOf(ChatContents.ValueOf(content));
+        return type switch
+        {
+            ChatContents.ToolCall => new TranscriptPart("tool", null, cards.Requested(content, answerOf)),
+            ChatContents.ToolResult when cards.Told(content) => null,
+            ChatContents.ToolResult => new TranscriptPart(
+                "tool",
+                null,
+                new TranscriptTool("earlier tool call") { Result = ChatContents.ValueOf(content.At("result")) }
+            ),
+            _ => ChatContents.PartOf(content),
+        };
+    }
+
+    private void AddTool(JournalRecord record, string key)
+    {
+        if (!toolsByKey.TryGetValue(key, out var tools))
+        {
+            toolsByKey[key] = tools = cards.Take(record);
+            if (tools is [])
+            {
+                tools.Add(new TranscriptTool(record.Tool ?? "tool") { Arguments = Counted(UntrustedJson.Parse(record.Args)) });
+                entries.Add(EntryOf(record) with { Tool = tools[0] });
+            }
+        }
+        foreach (var tool in tools)
+        {
+            // A read has no intent.
+            if (record.Kind == JournalKind.Intent || record is { Kind: JournalKind.Outcome, Class: "pure" })
+                tool.Tries++;
+            tool.Outcome = record.Kind == JournalKind.Intent ? null : OutcomeOf(record);
+            tool.Result = ResultOf(record) ?? tool.Result;
+        }
+    }
+
+    private JsonElement? ResultOf(JournalRecord record) =>
+        record.Elsewhere is { } body ? JsonSerializer.SerializeToElement(NotLoaded(body)) : Counted(UntrustedJson.Parse(record.Result));
+
+    private static string NotLoaded(BodyReference body) => $"The result of {body.Bytes:N0} bytes is too large to show, or no longer stored.";
+
+    private string Counted(string text)
+    {
+        Size += Overhead + text.Length;
+        return text;
+    }
+
+    private JsonElement? Counted(JsonElement? json)
+    {
+        var value = ChatContents.ValueOf(json);
+        Size += ChatContents.SizeOf(value);
+        return value;
+    }
+}

@@ -1,0 +1,142 @@
+using System.Text.Json;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+
+namespace Coordination.Operations;
+
+/// <summary>Reads the transcripts of a run's steps, for the monitor and the command line. Every read is audited.</summary>
+internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrail audit, TimeProvider time)
+{
+    private const int MaxPayloadBytes = 1024 * 1024;
+
+    /// <summary>The database does not delete a younger journal.</summary>
+    private static readonly TimeSpan ShortestRetention = TimeSpan.FromDays(30);
+
+    private readonly SqlDialect sql = reads.Dialect;
+    private readonly StepRecordReads journal = new(reads);
+
+    /// <summary>Returns a page of steps. It ends early once it has reached the size limit of one transcript.</summary>
+    /// <exception cref="Refusal">There is no such run or step.</exception>
+    public async Task<TranscriptPage> PageAsync(Viewer viewer, TranscriptQuery query, CancellationToken cancellationToken)
+    {
+        var file = (await page.FileAsync(query.RunId, cancellationToken)).AsOf(query.At);
+        var runId = file.Run.RunId;
+        if (new[] { query.Step, query.After }.Any(named => named is not null && !file.Plan.Any(step => step.StepId == named)))
+            throw Refusal.NotFound($"Run {runId} has no such step.");
+        var target = query.Step is null ? $"transcript of run {runId}" : $"step {query.Step} of run {runId}";
+        await audit.WriteAsync(new AuditEntry(viewer, "payload.read", target, runId, "done"), cancellationToken);
+
+        var starts = file
+            .History.Where(entry => entry is { StepId: not null, Event: HistoryEvents.StepDispatched or HistoryEvents.BallotOpened })
+            .DistinctBy(entry => entry.StepId)
+            .ToDictionary(entry => entry.StepId!, StringComparer.Ordinal);
+        var steps = file.Plan.OrderBy(step => starts.GetValueOrDefault(step.StepId)?.Seq ?? int.MaxValue).ToList();
+        steps = steps[(steps.FindIndex(step => step.StepId == query.After) + 1)..].FindAll(step => (query.Step ?? step.StepId) == step.StepId);
+        var stored = RunPayloads.Of(file, await BodiesAsync(runId, cancellationToken)).Rows;
+        var sources = await SourcesAsync(runId, cancellationToken);
+        var (rows, size) = (new List<StepTranscript>(), 0L);
+        foreach (var step in steps.Take(query.Limit).TakeWhile(_ => size < TranscriptBuilder.MaxSize))
+        {
+            var payloads = new List<Payload>();
+            foreach (var payload in PayloadsOf(step, starts.GetValueOrDefault(step.StepId), stored, sources))
+                payloads.Add(await WholeAsync(runId, payload, cancellationToken));
+            var (records, more) = await journal.FirstAsync(file, step.StepId, cancellationToken);
+            var built = TranscriptBuilder.Of(await journal.WithResultsAsync(records, cancellationToken));
+            var notice =
+                more || built.IsFull ? "The transcript is too long to show in full. Its later calls are missing."
+                : records is [] && starts.ContainsKey(step.StepId) && time.GetUtcNow() - file.Run.AcceptedAt > ShortestRetention
+                    ? "The journal has no calls of this step. The run is old enough for retention to have removed them."
+                : null;
+            var row = file.Steps.FirstOrDefault(one => one.StepId == step.StepId);
+            rows.Add(new(step.StepId, step.AgentType, row?.Status ?? "pending", row?.Reason, row?.Detail, payloads, built.Entries, notice));
+            size += built.Size + payloads.Sum(payload => ChatContents.SizeOf(payload.Body));
+        }
+        return new TranscriptPage(rows, rows.Count < steps.Count ? rows[^1].StepId : null);
+    }
+
+    /// <summary>Returns the calls of the route <c>steps/{step}/contents</c>, with whole prompts.</summary>
+    public async Task<IReadOnlyList<CallContents>> CallBodiesAsync(RunFile file, string step, CancellationToken cancellationToken)
+    {
+        var calls = await page.CallBodiesAsync(file, step, cancellationToken);
+        return calls.Any(WholePrompts.MayNeed)
+            ? WholePrompts.Restore(calls, (await journal.FirstAsync(file, step, cancellationToken)).Records)
+            : calls;
+    }
+
+    /// <summary>The plan has only the literal part of an input, so the members from earlier outputs are added as the host adds them.</summary>
+    private static List<Payload> PayloadsOf(
+        PlanStepRow step,
+        RunEvent? start,
+        IReadOnlyList<Payload> stored,
+        Dictionary<string, Dictionary<string, string>> sources
+    )
+    {
+        var own = stored.Where(payload => payload.StepId == step.StepId && (payload.Kind != "undo-input" || payload.Seq is not null)).ToList();
+        if (start is null || !sources.TryGetValue(step.StepId, out var inputFrom))
+            return own;
+        var outputs = stored
+            .Where(payload => payload is { Kind: "output", Body: not null })
+            .ToDictionary(payload => payload.StepId, payload => payload.Body!.Value, StringComparer.Ordinal);
+        var planned = new PlanStep
+        {
+            Id = step.StepId,
+            AgentType = step.AgentType,
+            Input = own.Find(payload => payload.Kind == "input")?.Body,
+            InputFrom = inputFrom,
+        };
+        return StepInput.Resolve(planned, outputs).Input is { } input
+            ? [new(step.StepId, "input", input, ChatContents.SizeOf(input), start.At, start.Seq), .. own.Where(payload => payload.Kind != "input")]
+            : own;
+    }
+
+    /// <summary>Loads the parts of a payload that are stored externally. If they are too large or missing, the payload keeps its references.</summary>
+    private async Task<Payload> WholeAsync(Guid runId, Payload payload, CancellationToken cancellationToken)
+    {
+        // Human answers are never stored externally, whatever they look like.
+        if (payload is not { Kind: not "answer", Body: { } body } || !BodyReference.IsIn(body))
+            return payload;
+        var bytes = BodyReference.WholeSizeOf(body);
+        try
+        {
+            body = bytes <= MaxPayloadBytes ? await journal.Bodies.WholeAsync(runId, body, payload.Kind, cancellationToken) : body;
+            return payload with { Body = body, Bytes = (int)Math.Min(bytes, int.MaxValue) };
+        }
+        catch (BodyFault)
+        {
+            return payload;
+        }
+    }
+
+    private Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken) =>
+        reads.QueryAsync(
+            new Statement(
+                $"SELECT step_id, kind, name, body FROM {sql.Table("coord_v1_payloads")} WHERE run_id = @run AND kind <> 'question'",
+                ("run", runId, ColumnKind.Uuid)
+            ),
+            row => new BodyRow(row.GetString(0), row.GetString(1), row.Text(2), row.Text(3)),
+            cancellationToken
+        );
+
+    private async Task<Dictionary<string, Dictionary<string, string>>> SourcesAsync(Guid runId, CancellationToken cancellationToken)
+    {
+        var rows = await reads.QueryAsync(
+            new Statement(
+                $"SELECT step_id, input_from FROM {sql.Table("coord_v1_plan_steps")} WHERE run_id = @run AND input_from IS NOT NULL",
+                ("run", runId, ColumnKind.Uuid)
+            ),
+            row => KeyValuePair.Create(row.GetString(0), JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(1)) ?? []),
+            cancellationToken
+        );
+        return new(rows, StringComparer.Ordinal);
+    }
+}
+
+/// <summary>Selects the steps of a transcript.</summary>
+/// <param name="RunId">The run.</param>
+/// <param name="Step">One step; null for all.</param>
+/// <param name="After">The last step of the previous page.</param>
+/// <param name="Limit">The maximum number of steps, at least 1.</param>
+/// <param name="At">The event as of which the run is shown; null for now.</param>
+internal sealed record TranscriptQuery(Guid RunId, string? Step, string? After, int Limit, int? At = null);
