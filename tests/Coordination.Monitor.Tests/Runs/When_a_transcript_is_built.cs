@@ -40,6 +40,21 @@ public sealed class When_a_transcript_is_built
         $"{built.Entries[1].Tool!.Result}".ShouldBe("7");
     }
 
+    [Fact]
+    public void A_result_that_the_agent_shortens_in_a_later_prompt_does_not_replace_the_original()
+    {
+        const string Request = """{"contents":[{"$type":"functionCall","callId":"1","name":"find"}]}""";
+        static string Prompt(string result) =>
+            $$$"""{"prompt":{"messages":[{{{Request}}},{"contents":[{"$type":"functionResult","callId":"1","result":"{{{result}}}"}]}]}}""";
+
+        var built = TranscriptBuilder.Of([Record(JournalKind.Intent, "1", Prompt("all")), Record(JournalKind.Intent, "2", Prompt("cut"))]);
+
+        built
+            .Entries.Select(entry => entry.Call!.Prompt.Single().Parts.Single().Tool!)
+            .Select(tool => $"{tool.Name}: {tool.Result}")
+            .ShouldBe(["find: all", "find (changed result): cut"]);
+    }
+
     [Theory]
     [InlineData("{")]
     [InlineData("[7]")]

@@ -44,7 +44,9 @@ public abstract class When_a_transcript_is_read
             calls.Count(call => call.Instructions == SupportAgent.Instructions).ShouldBe(isKept ? 1 : 0);
             calls[0].Options.ShouldBe(isKept ? "tools: find, refund; max output tokens: 4000" : null);
             calls.Select(call => call.PromptNote).Distinct().ShouldBe([isKept ? null : KeptPrompt.Missing(PromptGap.OptionOff).Explanation]);
-            (calls.Count, calls[^1].FinishReason, calls[^1].Outcome!.CostMicroUsd).ShouldBe((19, "stop", 600));
+            // The SDK reports no finish reason for a completed response of the Responses API.
+            var finish = format == WireFormat.OpenAIResponses ? null : "stop";
+            (calls.Count, calls[^1].FinishReason, calls[^1].Outcome!.CostMicroUsd).ShouldBe((19, finish, 600));
         }
         var rest = await ReadAsync<TranscriptPage>(host, $"runs/{run}/transcript?after={page.Next}");
         (rest.Rows.Single().Entries[^1].Call!.FinishReason, rest.Next).ShouldBe(("length", null));

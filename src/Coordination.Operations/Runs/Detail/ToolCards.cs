@@ -13,6 +13,7 @@ internal sealed class ToolCards
     private const int MaxPending = 200;
 
     private readonly Dictionary<string, TranscriptTool> byCallId = new(StringComparer.Ordinal);
+    private readonly Dictionary<TranscriptTool, string> told = new(ReferenceEqualityComparer.Instance);
     private readonly List<Pending> pending = [];
 
     /// <summary>Adds a call. <paramref name="answerOf"/> is the model call that has just requested it, or null if it stands in a prompt.</summary>
@@ -29,14 +30,21 @@ internal sealed class ToolCards
         return card;
     }
 
-    /// <summary>Gives a result from a message to its call. Returns false if no call waits for it.</summary>
-    public bool Told(JsonElement content)
+    /// <summary>
+    /// Gives a result from a message to its call, and returns null. Returns a separate card if the call is unknown, or if the model was told another
+    /// result before, as when an agent shortens its history.
+    /// </summary>
+    public TranscriptTool? Told(JsonElement content)
     {
+        var result = ChatContents.ValueOf(content.At("result"));
         if (!byCallId.TryGetValue(content.At("callId").AsString() ?? "", out var card))
-            return false;
-        card.Result = ChatContents.ValueOf(content.At("result")) ?? card.Result;
+            return new TranscriptTool("earlier tool call") { Result = result };
+        var text = ChatContents.Compact(result ?? default);
+        if (!told.TryAdd(card, text))
+            return told[card] == text ? null : new TranscriptTool($"{card.Name} (changed result)") { Result = result };
+        card.Result = result ?? card.Result;
         pending.RemoveAll(one => ReferenceEquals(one.Card, card));
-        return true;
+        return null;
     }
 
     /// <summary>Returns the calls that a record carries out: several if the model made equal calls in one turn, none if the agent made the call.</summary>

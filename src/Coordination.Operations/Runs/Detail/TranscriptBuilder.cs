@@ -165,12 +165,7 @@ internal sealed class TranscriptBuilder
         return type switch
         {
             ChatContents.ToolCall => new TranscriptPart("tool", null, cards.Requested(content, answerOf)),
-            ChatContents.ToolResult when cards.Told(content) => null,
-            ChatContents.ToolResult => new TranscriptPart(
-                "tool",
-                null,
-                new TranscriptTool("earlier tool call") { Result = ChatContents.ValueOf(content.At("result")) }
-            ),
+            ChatContents.ToolResult => cards.Told(content) is { } card ? new TranscriptPart("tool", null, card) : null,
             _ => ChatContents.PartOf(content),
         };
     }
