@@ -61,7 +61,11 @@ public sealed class When_a_step_is_shown
             CancellationToken cancellationToken = default
         ) =>
             Task.FromResult(
-                new ChatResponse(new ChatMessage(ChatRole.Assistant, "49.90\e[2J\noutput")) { ModelId = "large-1", FinishReason = ChatFinishReason.Stop }
+                new ChatResponse(new ChatMessage(ChatRole.Assistant, "49.90\e[2J\noutput"))
+                {
+                    ModelId = "large-1",
+                    FinishReason = ChatFinishReason.Stop,
+                }
             );
 
         public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(

@@ -150,10 +150,7 @@ internal sealed class KeptPrompts
 
     private KeptPrompt Keep(PromptPart[]? parts)
     {
-        if (
-            parts is not [{ Json.ValueKind: JsonValueKind.Object }, { Json.ValueKind: JsonValueKind.Object }, ..]
-            || !HasRoomFor(parts)
-        )
+        if (parts is not [{ Json.ValueKind: JsonValueKind.Object }, { Json.ValueKind: JsonValueKind.Object }, ..] || !HasRoomFor(parts))
         {
             return KeptPrompt.Missing(PromptGap.Damaged);
         }

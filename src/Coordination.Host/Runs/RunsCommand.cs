@@ -151,7 +151,13 @@ internal static class RunsCommand
         var id = RunId();
         var history = new Option<bool>("--history") { Description = "Also show every state transition." };
         var transcript = new TranscriptOptions();
-        var command = new Command("show", "Show a run with its steps and its cost.") { id, history, transcript.Step, transcript.All }.WithExamples(
+        var command = new Command("show", "Show a run with its steps and its cost.")
+        {
+            id,
+            history,
+            transcript.Step,
+            transcript.All,
+        }.WithExamples(
             "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history",
             "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --step support"
         );

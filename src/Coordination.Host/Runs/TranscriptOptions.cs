@@ -38,7 +38,11 @@ internal sealed class TranscriptOptions
         }
         catch (Refusal refusal)
         {
-            throw new CommandFailure(ExitCode.NotFound, $"{refusal.Detail} `coordination runs show {runId}` lists its steps.", inner: refusal);
+            throw new CommandFailure(
+                ExitCode.NotFound,
+                $"{refusal.Detail} `coordination runs show {runId}` lists its steps.",
+                inner: refusal
+            );
         }
     }
 }

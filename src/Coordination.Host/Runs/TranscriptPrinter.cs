@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
-using Coordination.Monitor;
 using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
@@ -56,7 +55,12 @@ internal sealed class TranscriptPrinter(Output output)
 
     private void Print(TranscriptTool tool)
     {
-        Line("tool", tool is { Outcome: null, Result: not null } ? tool.Name : Summary(tool.Name, tool.Outcome, tool.Tries > 1 ? $"{tool.Tries} tries" : null));
+        Line(
+            "tool",
+            tool is { Outcome: null, Result: not null }
+                ? tool.Name
+                : Summary(tool.Name, tool.Outcome, tool.Tries > 1 ? $"{tool.Tries} tries" : null)
+        );
         Quote("arguments", TextOf(tool.Arguments));
         Quote("result", TextOf(tool.Result));
     }

@@ -66,7 +66,9 @@ internal sealed class PromptWriter
     {
         PromptPart[] parts = [.. prompt];
         var bytes = 0L;
-        foreach (var (index, part) in prompt.Index().Where(one => !positions.ContainsKey(one.Item.Hash)).OrderBy(one => one.Item.Utf8.Length))
+        foreach (
+            var (index, part) in prompt.Index().Where(one => !positions.ContainsKey(one.Item.Hash)).OrderBy(one => one.Item.Utf8.Length)
+        )
         {
             bytes += part.Utf8.Length;
             parts[index] = bytes <= MaxNewBytes ? part : part.Placeholder();
@@ -85,7 +87,11 @@ internal sealed class PromptWriter
                 continue;
             }
 
-            var count = parts.Skip(next).Zip(earlier.Parts.Skip(earlier.Index)).TakeWhile(pair => pair.First.Hash == pair.Second.Hash).Count();
+            var count = parts
+                .Skip(next)
+                .Zip(earlier.Parts.Skip(earlier.Index))
+                .TakeWhile(pair => pair.First.Hash == pair.Second.Hash)
+                .Count();
             writer.WriteStartArray();
             writer.WriteStringValue(earlier.Id);
             writer.WriteNumberValue(earlier.Index);

@@ -162,7 +162,7 @@ internal sealed class ModelTries(
     }
 
     /// <summary>Builds the intent's arguments. <see cref="PromptWriter"/> adds the prompt.</summary>
-    private byte[] ArgumentsOf(ModelRoute route, string? cause)
+    private static byte[] ArgumentsOf(ModelRoute route, string? cause)
     {
         var args = route.To.ToJson();
         if (route.Index > 0)

@@ -48,7 +48,12 @@ internal sealed class SupportAgent(IChatClient model) : IAgent<Ticket, Ticket>
         await context.Effect("log", EffectClass.Keyed, new { opened = true }, (_, _) => Task.FromResult("logged"));
         var find = context.ReadTool((int order) => JsonSerializer.SerializeToElement(new { state = $"<shipped {order}>" }), "find");
         var refund = context.Tool(AIFunctionFactory.Create((int order, int cents) => $"paid {cents} for {order}", "refund"), Refund);
-        var options = new ChatOptions { Instructions = Instructions, Tools = [find, refund], MaxOutputTokens = 4_000 };
+        var options = new ChatOptions
+        {
+            Instructions = Instructions,
+            Tools = [find, refund],
+            MaxOutputTokens = 4_000,
+        };
         using var loop = context.ToolLoop(model, new ModelPrice(3_000_000, 15_000_000));
         return new Ticket((await loop.GetResponseAsync(input.Text, options, cancellationToken)).Text);
     }

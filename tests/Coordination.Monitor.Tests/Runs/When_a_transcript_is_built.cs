@@ -18,7 +18,9 @@ public sealed class When_a_transcript_is_built
         ]);
 
         var calls = built.Entries.Select(entry => entry.Call!).ToList();
-        calls.Select(call => string.Join("|", call.Prompt.Select(one => one.Parts[0].Text))).ShouldBe(["rules|go on", "other", "go on", "go on"]);
+        calls
+            .Select(call => string.Join("|", call.Prompt.Select(one => one.Parts[0].Text)))
+            .ShouldBe(["rules|go on", "other", "go on", "go on"]);
         calls[2].PromptNote.ShouldBe("Continues call 1.");
         calls[3].PromptNote.ShouldBe("The prompt repeats 3 of the 5 messages of call 3.");
     }
@@ -33,7 +35,11 @@ public sealed class When_a_transcript_is_built
             """;
         var built = TranscriptBuilder.Of([
             Record(JournalKind.Outcome, "1", Answer),
-            Record(JournalKind.Outcome, "2", "7") with { Tool = "find@1", ArgsHash = "other" },
+            Record(JournalKind.Outcome, "2", "7") with
+            {
+                Tool = "find@1",
+                ArgsHash = "other",
+            },
         ]);
 
         built.Entries[0].Call!.Answer[0].Parts.ShouldAllBe(part => part.Tool!.Result == null);
@@ -58,7 +64,9 @@ public sealed class When_a_transcript_is_built
     [Theory]
     [InlineData("{")]
     [InlineData("[7]")]
-    [InlineData("""{"messages":[null,7,{"role":3,"contents":"x"},{"contents":[null,{"$type":"data","uri":""},{"$type":"functionResult"}]}]}""")]
+    [InlineData(
+        """{"messages":[null,7,{"role":3,"contents":"x"},{"contents":[null,{"$type":"data","uri":""},{"$type":"functionResult"}]}]}"""
+    )]
     [InlineData("""{"messages":[{"contents":[{"text":"\ud800"}]}]}""")]
     [InlineData("""{"messages":[{"contents":[{"$type":"functionCall","arguments":{"a":"\ufffe","a":DEEP}}]}],"tools":[7]}""")]
     public void Garbage_in_the_journal_still_gives_a_transcript_that_can_be_sent(string json)
@@ -68,7 +76,10 @@ public sealed class When_a_transcript_is_built
         var built = TranscriptBuilder.Of([
             Record(JournalKind.Intent, "1", $$"""{"prompt":{{json}}}"""),
             Record(JournalKind.Outcome, "1", json),
-            Record(JournalKind.Outcome, "2", json) with { Tool = "find@1" },
+            Record(JournalKind.Outcome, "2", json) with
+            {
+                Tool = "find@1",
+            },
         ]);
 
         built.Entries.Count.ShouldBe(2);

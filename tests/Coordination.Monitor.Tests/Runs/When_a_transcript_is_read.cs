@@ -39,11 +39,19 @@ public abstract class When_a_transcript_is_read
                     "refund paid 4990 for 17 succeeded",
                 ]);
             var isKept = step.StepId == "first";
-            string?[] texts = [isKept ? "Please refund me." : null, format == WireFormat.Anthropic ? SupportAgent.Reasoning : null, SupportAgent.Answer];
+            string?[] texts =
+            [
+                isKept ? "Please refund me." : null,
+                format == WireFormat.Anthropic ? SupportAgent.Reasoning : null,
+                SupportAgent.Answer,
+            ];
             parts.Select(part => part.Text).OfType<string>().ShouldBe(texts.OfType<string>());
             calls.Count(call => call.Instructions == SupportAgent.Instructions).ShouldBe(isKept ? 1 : 0);
             calls[0].Options.ShouldBe(isKept ? "tools: find, refund; max output tokens: 4000" : null);
-            calls.Select(call => call.PromptNote).Distinct().ShouldBe([isKept ? null : KeptPrompt.Missing(PromptGap.OptionOff).Explanation]);
+            calls
+                .Select(call => call.PromptNote)
+                .Distinct()
+                .ShouldBe([isKept ? null : KeptPrompt.Missing(PromptGap.OptionOff).Explanation]);
             // The SDK reports no finish reason for a completed response of the Responses API.
             var finish = format == WireFormat.OpenAIResponses ? null : "stop";
             (calls.Count, calls[^1].FinishReason, calls[^1].Outcome!.CostMicroUsd).ShouldBe((19, finish, 600));

@@ -51,7 +51,10 @@ internal sealed class StepRecordReads(Reads reads)
     }
 
     /// <summary>Loads the results that are stored externally, as far as they fit the limit.</summary>
-    public async Task<IReadOnlyList<JournalRecord>> WithResultsAsync(IReadOnlyList<JournalRecord> records, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JournalRecord>> WithResultsAsync(
+        IReadOnlyList<JournalRecord> records,
+        CancellationToken cancellationToken
+    )
     {
         const int MaxLoads = 32;
         var (whole, room, loads) = (records.ToArray(), MaxBytes, 0);
@@ -70,7 +73,9 @@ internal sealed class StepRecordReads(Reads reads)
     {
         var result = row.IsDBNull(20) ? null : row.GetFieldValue<byte[]>(20);
         var elsewhere =
-            result.AsSpan().StartsWith("{\"coordination:body\":"u8) && UntrustedJson.Parse(result) is { } json ? BodyReference.Of(json) : null;
+            result.AsSpan().StartsWith("{\"coordination:body\":"u8) && UntrustedJson.Parse(result) is { } json
+                ? BodyReference.Of(json)
+                : null;
         return new JournalRecord
         {
             RunId = runId,

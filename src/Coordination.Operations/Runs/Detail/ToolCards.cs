@@ -20,7 +20,10 @@ internal sealed class ToolCards
     public TranscriptTool Requested(JsonElement content, int? answerOf)
     {
         var arguments = content.At("arguments");
-        var card = new TranscriptTool(Text.Bounded(content.At("name").AsString() ?? "tool", 200)) { Arguments = ChatContents.ValueOf(arguments) };
+        var card = new TranscriptTool(Text.Bounded(content.At("name").AsString() ?? "tool", 200))
+        {
+            Arguments = ChatContents.ValueOf(arguments),
+        };
         byCallId[content.At("callId").AsString() ?? ""] = card;
         if (answerOf is { } call)
         {
@@ -54,7 +57,9 @@ internal sealed class ToolCards
         var found = named.FindAll(one => one.ArgsHash is not null && one.ArgsHash == record.ArgsHash);
         // The journal has the arguments as the function binds them, and the name that its effect declares. Either may differ from the model's.
         if (found.Count == 0)
-            found = named is [_] ? named : pending.FindAll(one => one.ArgsHash == record.ArgsHash && ChatContents.SizeOf(one.Card.Arguments) > 2);
+            found = named is [_]
+                ? named
+                : pending.FindAll(one => one.ArgsHash == record.ArgsHash && ChatContents.SizeOf(one.Card.Arguments) > 2);
         var taken = found.FindAll(one => one.Call == found[^1].Call && one.Card.Name == found[^1].Card.Name);
         pending.RemoveAll(taken.Contains);
         return taken.ConvertAll(one => one.Card);

@@ -119,7 +119,8 @@ internal sealed class TranscriptBuilder
         {
             { Call: null } => null,
             { Dropped: 0 } => overlap.Call == number - 1 ? null : $"Continues call {overlap.Call}.",
-            _ => $"The prompt repeats {overlap.Shared.Count} of the {overlap.Shared.Count + overlap.Dropped} messages of call {overlap.Call}.",
+            _ =>
+                $"The prompt repeats {overlap.Shared.Count} of the {overlap.Shared.Count + overlap.Dropped} messages of call {overlap.Call}.",
         };
 
     private TranscriptMessage Omitted(long bytes) =>
@@ -194,7 +195,8 @@ internal sealed class TranscriptBuilder
     private JsonElement? ResultOf(JournalRecord record) =>
         record.Elsewhere is { } body ? JsonSerializer.SerializeToElement(NotLoaded(body)) : Counted(UntrustedJson.Parse(record.Result));
 
-    private static string NotLoaded(BodyReference body) => $"The result of {body.Bytes:N0} bytes is too large to show, or no longer stored.";
+    private static string NotLoaded(BodyReference body) =>
+        $"The result of {body.Bytes:N0} bytes is too large to show, or no longer stored.";
 
     private string Counted(string text)
     {

@@ -33,7 +33,8 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             .DistinctBy(entry => entry.StepId)
             .ToDictionary(entry => entry.StepId!, StringComparer.Ordinal);
         var steps = file.Plan.OrderBy(step => starts.GetValueOrDefault(step.StepId)?.Seq ?? int.MaxValue).ToList();
-        steps = steps[(steps.FindIndex(step => step.StepId == query.After) + 1)..].FindAll(step => (query.Step ?? step.StepId) == step.StepId);
+        steps = steps[(steps.FindIndex(step => step.StepId == query.After) + 1)..]
+            .FindAll(step => (query.Step ?? step.StepId) == step.StepId);
         var stored = RunPayloads.Of(file, await BodiesAsync(runId, cancellationToken)).Rows;
         var sources = await SourcesAsync(runId, cancellationToken);
         var (rows, size) = (new List<StepTranscript>(), 0L);
@@ -73,7 +74,9 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         Dictionary<string, Dictionary<string, string>> sources
     )
     {
-        var own = stored.Where(payload => payload.StepId == step.StepId && (payload.Kind != "undo-input" || payload.Seq is not null)).ToList();
+        var own = stored
+            .Where(payload => payload.StepId == step.StepId && (payload.Kind != "undo-input" || payload.Seq is not null))
+            .ToList();
         if (start is null || !sources.TryGetValue(step.StepId, out var inputFrom))
             return own;
         var outputs = stored
@@ -87,7 +90,11 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             InputFrom = inputFrom,
         };
         return StepInput.Resolve(planned, outputs).Input is { } input
-            ? [new(step.StepId, "input", input, ChatContents.SizeOf(input), start.At, start.Seq), .. own.Where(payload => payload.Kind != "input")]
+            ?
+            [
+                new(step.StepId, "input", input, ChatContents.SizeOf(input), start.At, start.Seq),
+                .. own.Where(payload => payload.Kind != "input"),
+            ]
             : own;
     }
 

@@ -24,7 +24,10 @@ internal static class WholePrompts
                 && UntrustedJson.Parse(record.Args) is { ValueKind: JsonValueKind.Object } args
             )
             {
-                var asked = Arguments(args, prompt is { Gap: PromptGap.None, Bytes: <= MaxBytes } ? prompt.ToJson(withFurther: false) : null);
+                var asked = Arguments(
+                    args,
+                    prompt is { Gap: PromptGap.None, Bytes: <= MaxBytes } ? prompt.ToJson(withFurther: false) : null
+                );
                 restored[record.Seq] = call with { Asked = ChatContents.ValueOf(asked), Bytes = ChatContents.SizeOf(asked) };
             }
         }
