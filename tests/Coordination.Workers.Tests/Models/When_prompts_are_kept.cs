@@ -6,7 +6,7 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers.Tests.Models;
 
 [Trait("req", "TRC-06")]
-public sealed class When_prompts_are_kept
+public sealed class When_prompts_are_kept : IDisposable
 {
     private static readonly ChatOptions Options = new()
     {
@@ -17,6 +17,8 @@ public sealed class When_prompts_are_kept
 
     private readonly MemoryJournal journal = new(TimeProvider.System);
     private readonly ScriptedModel model = new(contextTokens: 1);
+
+    public void Dispose() => model.Dispose();
 
     [Fact]
     public async Task Each_message_is_stored_once_across_attempts_parallel_conversations_and_trimmed_histories()
