@@ -72,7 +72,6 @@ internal static class Backbone
         services.AddSingleton(all => new TeamDesk(all.GetRequiredService<StoreDataSource>().Pool, all.GetRequiredService<TeamStore>()));
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
-        services.AddSingleton<RunPageReads>();
         services.AddSingleton<RunExporter>();
     }
 }
