@@ -118,6 +118,27 @@ public sealed class When_a_host_runs : IAsyncLifetime
         problems.Count.ShouldBe(2);
     }
 
+    [Fact, Trait("req", "TRC-08")]
+    public async Task A_truncated_answer_is_listed_and_shown_without_a_monitor()
+    {
+        const string plan = """{ "name": "test", "steps": [{ "id": "a", "agentType": "away" }] }""";
+        await using var source = Npgsql.NpgsqlDataSource.Create(database);
+        await using var agent = source.CreateCommand("INSERT INTO coordination.agent_type (agent_type, first_seen_at, claims) VALUES ('away', now(), TRUE)");
+        await agent.ExecuteNonQueryAsync(Cancel);
+        var id = (await SubmitAsync(plan, "--json")).Json.GetProperty("runId").GetGuid();
+        await using var answer = source.CreateCommand(
+            $"""
+            INSERT INTO coordination.effect_journal (run_id, seq, kind, step_id, compensating, attempt, epoch, worker, at, status, model, detail, hash)
+            VALUES ('{id}', 1, 'outcome', 'a', false, 1, 1, 'test', now(), 'succeeded', 'large', 'The answer was truncated.', '')
+            """
+        );
+        await answer.ExecuteNonQueryAsync(Cancel);
+
+        (await AskAsync("runs list")).Out.ShouldContain("truncated");
+        (await AskAsync("runs list --json")).Json[0].GetProperty("marks")[0].GetProperty("stepId").GetString().ShouldBe("a");
+        (await AskAsync($"runs show {id}")).Out.ShouldContain("mark         truncated at a: 1 of 1 model answers was cut off");
+    }
+
     [Fact]
     public async Task The_lists_are_empty_arrays_for_machines_and_words_for_people()
     {

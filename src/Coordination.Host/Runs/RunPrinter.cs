@@ -56,6 +56,8 @@ internal static class RunPrinter
             output.Line($"not compensated  {left}");
         if (details.Undo is { } undo)
             output.Line($"compensation requested by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
+        foreach (var mark in run.Marks ?? [])
+            output.Line($"mark         {mark.Kind}{(mark.StepId is null ? "" : $" at {mark.StepId}")}: {mark.Reason}");
         output.Write(Steps(details.Steps));
         if (details.Children is { Total: > 0 } children)
             Called(children, output);

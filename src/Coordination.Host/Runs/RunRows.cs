@@ -38,6 +38,9 @@ internal sealed record RunRow
 
     /// <summary>The stop because of which it stands still; null when it does not.</summary>
     public FleetStop? HeldBy { get; init; }
+
+    /// <summary>Signs of trouble that caused no failure; null if there are none.</summary>
+    public IReadOnlyList<RunMark>? Marks { get; init; }
 }
 
 /// <summary>A step of a run.</summary>

@@ -52,6 +52,8 @@ internal static class RunsCommand
             run = run with { HeldBy = (await new HeldRuns(office).OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         if (BodyReference.IsIn(run.Outputs) && await office.Runs.GetAsync(runId, cancellationToken) is { } whole)
             run = run with { Outputs = JsonSerializer.SerializeToElement(whole.Outputs) };
+        var marked = run.JoinedRunId ?? runId;
+        run = run with { Marks = (await office.Marks.OfAsync([marked], cancellationToken)).GetValueOrDefault(marked) };
         var steps = await views.StepsAsync(runId, cancellationToken);
         if (steps.Any(step => step.QuestionId is not null))
         {
@@ -108,6 +110,8 @@ internal static class RunsCommand
                     cancellationToken
                 );
                 runs = [.. runs.Select(run => held.TryGetValue(run.RunId, out var stop) ? run with { HeldBy = stop } : run)];
+                var marks = await office.Marks.OfAsync([.. runs.Select(run => run.JoinedRunId ?? run.RunId)], cancellationToken);
+                runs = [.. runs.Select(run => run with { Marks = marks.GetValueOrDefault(run.JoinedRunId ?? run.RunId) })];
                 var questions = only.Contains(RunStatus.Waiting)
                     ? await views.QuestionsAsync([.. runs.Select(run => run.RunId)], cancellationToken)
                     : [];
@@ -118,7 +122,7 @@ internal static class RunsCommand
                     runs,
                     _ =>
                     {
-                        var table = Output.Table("run", "name", "status", "waits for", "accepted", "ended", "requester", "about", "reason");
+                        var table = Output.Table("run", "name", "status", "waits for", "accepted", "ended", "requester", "about", "reason", "marks");
                         foreach (var run in runs)
                         {
                             table.AddTextRow(
@@ -130,7 +134,8 @@ internal static class RunsCommand
                                 Output.When(run.EndedAt),
                                 run.Requester,
                                 run.BusinessScope,
-                                run.Reason
+                                run.Reason,
+                                string.Join(", ", run.Marks?.Select(mark => mark.Kind).Distinct(StringComparer.Ordinal) ?? [])
                             );
                         }
                         invocation.Output.Table(table, runs.Count, most, "run");

@@ -66,6 +66,8 @@ internal sealed class Office : IAsyncDisposable
 
     public RunTreeReads Tree => services.GetRequiredService<RunTreeReads>();
 
+    public MarkReads Marks => new(services.GetRequiredService<Reads>());
+
     public AgentTypeReads Agents => services.GetRequiredService<AgentTypeReads>();
 
     public RunExporter Exporter => services.GetRequiredService<RunExporter>();

@@ -166,22 +166,7 @@ internal static class RunEndpoints
             )
             .Requires(MonitorRole.PayloadReader);
 
-        api.MapGet(
-                "/runs/compare",
-                async (Guid a, Guid b, RunPageReads page, CancellationToken stop) =>
-                {
-                    var (left, right) = (await page.FileAsync(a, stop), await page.FileAsync(b, stop));
-                    return Answer.Of(
-                        RunCompare.Of(
-                            (await page.SummaryAsync(left.Run.RunId, stop)).Run,
-                            left,
-                            (await page.SummaryAsync(right.Run.RunId, stop)).Run,
-                            right
-                        )
-                    );
-                }
-            )
-            .IsOfOwnRun("a", "b");
+        api.MapCompare();
         api.MapGet(
             "/resolve",
             async (Guid? message, Guid? correlation, string? trace, RunResolve resolve, CancellationToken stop) =>
@@ -251,6 +236,7 @@ internal static class RunEndpoints
             Undo = told.Undo is { } undo ? new RunCancel(undo.By, undo.Note, undo.At) : null,
             Rerun = await tree.RerunsAsync(file.Run.RunId, stop),
             HeldBy = isPast || summary.EndedAt is not null ? [] : await tree.HeldByAsync(file.Run.RunId, stop),
+            GoodRunId = await page.Marks.GoodRunAsync(summary, stop),
             Priority = file.Run.Priority,
             FairnessKey = file.Run.FairnessKey,
             Locks = file.Run.Locks,

@@ -7,6 +7,7 @@ internal static class RunReadsRegistration
     {
         services.AddSingleton<RunListReads>();
         services.AddSingleton<RunPageReads>();
+        services.AddSingleton<ComparisonReads>();
         services.AddSingleton<RunBallotReads>();
         services.AddSingleton<RunEffectReads>();
         services.AddSingleton<RunWaitReads>();

@@ -510,3 +510,11 @@ FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> '
 
 INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
 VALUES ('20261228080500_LockWaits', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+
+ALTER TABLE coordination.monitor_run ADD COLUMN marks text;
+CREATE INDEX ix_monitor_run_completed ON coordination.monitor_run (tenant, name, accepted_at) WHERE status = 'completed';
+
+INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
+VALUES ('20261229090300_RunMarks', '10.0.15');

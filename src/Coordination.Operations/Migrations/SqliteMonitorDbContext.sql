@@ -354,3 +354,9 @@ FROM run r, json_each(r.plan, '$.steps') s;
 
 INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
 VALUES ('20261228080500_LockWaits', '10.0.15');
+
+ALTER TABLE monitor_run ADD COLUMN marks TEXT;
+CREATE INDEX ix_monitor_run_completed ON monitor_run (tenant, name, accepted_at) WHERE status = 'completed';
+
+INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
+VALUES ('20261229090300_RunMarks', '10.0.15');

@@ -43,17 +43,14 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
     public T Find<T>(string name, T otherwise) =>
         values.TryGetValue(name, out var json) ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)! : otherwise;
 
+    public static bool IsCheckpoint(JournalRecord record) =>
+        record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool } && tool.StartsWith(Prefix, StringComparison.Ordinal);
+
     public void Replay(IEnumerable<JournalRecord> records)
     {
-        foreach (var record in records)
+        foreach (var record in records.Where(IsCheckpoint))
         {
-            if (
-                record is { Kind: JournalKind.Decision, Key: null, Result: { } json, Tool: { } tool }
-                && tool.StartsWith(Prefix, StringComparison.Ordinal)
-            )
-            {
-                values[tool[Prefix.Length..]] = json;
-            }
+            values[record.Tool![Prefix.Length..]] = record.Result!;
         }
     }
 }

@@ -39,6 +39,25 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         }
     }
 
+    /// <summary>
+    /// Like <see cref="HasUnusedAnswers"/>, without the answers that a correct replay skips: those before the last checkpoint, and those inside an effect.
+    /// </summary>
+    public bool HasSkippedAnswers
+    {
+        get
+        {
+            lock (gate)
+            {
+                return ledger
+                    .Resumed.Reverse()
+                    .TakeWhile(record => !Checkpoints.IsCheckpoint(record))
+                    .Any(record =>
+                        record is { Model: not null, Key: { } key } && !taken.Contains(key) && ledger.Find(key) is { IntentDetail: null }
+                    );
+            }
+        }
+    }
+
     /// <summary>The record of this prompt and model that is next in line; null if there is none.</summary>
     /// <param name="hash">The prompt's hash.</param>
     /// <param name="to">The model that the call addresses, and its fallbacks.</param>

@@ -176,7 +176,11 @@ internal sealed class ModelTries(
     /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>
     private JournalRecord WithUsage(JournalRecord record, ChatResponse response, ModelRoute route)
     {
-        record = record with { Model = Text.Bounded(response.ModelId ?? "", 100) };
+        record = record with
+        {
+            Model = Text.Bounded(response.ModelId ?? "", 100),
+            Detail = AnswerNotes.Of(response, session.ModelKeys.HasSkippedAnswers),
+        };
         if (response.Usage is not { } usage || usage is { InputTokenCount: null, OutputTokenCount: null })
         {
             return record;

@@ -170,6 +170,9 @@ internal sealed class Model : IChatClient
 {
     public const string Answer = "Three of four are content.";
 
+    /// <summary>The prompt whose answer is truncated.</summary>
+    public const string TooMuch = "Tell me everything.";
+
     public Task<ChatResponse> GetResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
@@ -179,6 +182,7 @@ internal sealed class Model : IChatClient
             new ChatResponse(new ChatMessage(ChatRole.Assistant, Answer))
             {
                 ModelId = "large-1",
+                FinishReason = messages.Last().Text == TooMuch ? ChatFinishReason.Length : null,
                 Usage = new UsageDetails { InputTokenCount = 8_000, OutputTokenCount = 400 },
             }
         );

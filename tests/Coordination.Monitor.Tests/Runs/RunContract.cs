@@ -377,7 +377,7 @@ public abstract class RunContract
         var b = await host.RunAsync(Plans.Review("ticket", code: "fail"));
         var comparison = await host.GetAsync($"runs/compare?a={a}&b={b}");
         Text(comparison.GetProperty("first"), "stepId").ShouldBe("code");
-        Text(comparison.GetProperty("first"), "what").ShouldBe("step-completed in the first, step-failed: NON_RETRYABLE in the second");
+        Text(comparison.GetProperty("first"), "what").ShouldBe("different input, output");
         var steps = comparison.GetProperty("steps").EnumerateArray().ToDictionary(step => Text(step, "stepId")!);
         steps["code"].GetProperty("same").GetBoolean().ShouldBeFalse();
         (await host.GetAsync($"runs/compare?a={a}&b={a}")).GetProperty("first").ValueKind.ShouldBe(JsonValueKind.Null);

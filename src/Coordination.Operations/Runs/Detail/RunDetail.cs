@@ -43,6 +43,9 @@ public sealed record RunDetail(
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }
 
+    /// <summary>A recent run of the same tenant and plan name that completed without marks, to compare this one with.</summary>
+    public Guid? GoodRunId { get; init; }
+
     /// <summary><c>low</c>, <c>normal</c> or <c>high</c>: its own or its parent's.</summary>
     public string? Priority { get; init; }
 

@@ -18,6 +18,8 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         (statement, cancellationToken) => reads.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
     );
 
+    public MarkReads Marks { get; } = new(reads);
+
     /// <summary>The run, or the run a submission joined.</summary>
     /// <exception cref="Refusal">There is none.</exception>
     public async Task<RunFile> FileAsync(Guid asked, CancellationToken cancellationToken)
@@ -82,6 +84,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             listed?.Version ?? 0,
             asking.Contains(runId)
         );
+        summary = summary with { Marks = (await Marks.OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         // Unlike the list, the page includes calls that no host has settled yet.
         var cost = await reads.QueryAsync(
             new Statement($"SELECT {RunCost.Sql(sql, "@run")}", ("run", runId, ColumnKind.Uuid)),

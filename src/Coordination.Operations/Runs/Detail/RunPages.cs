@@ -118,6 +118,7 @@ internal static class RunPages
             WaitsFor = current?.WaitingOn,
             WaitEndsAt = current?.Wait?.Until ?? current?.WaitEndsAt,
             Stuck = null,
+            Marks = null,
             Retries = file.History.Count(entry => entry.Event is HistoryEvents.StepRetry or HistoryEvents.CompensationRetry),
             InDoubt = file.Steps.Any(step => step.InDoubt),
             Tokens = spent.Input + spent.Output,

@@ -98,6 +98,7 @@ internal sealed class ProjectionWrites
             ("costs", run is { OwnCost: { } own, TotalCost: { } total } ? $"{Numbers(own)} {Numbers(total)}" : null, ColumnKind.Text),
             ("total_calls", run.TotalCost?.Calls ?? 0, ColumnKind.Int64),
             ("total_micro_usd", run.TotalCost?.MicroUsd ?? run.CostMicroUsd, ColumnKind.Int64),
+            ("marks", RunMarks.ToJson(run.Marks), ColumnKind.Text),
             ("stuck", run.Stuck, ColumnKind.Text),
             ("version", run.Version, ColumnKind.Int64),
             ("tags", RunWords.Terms(run, source.TraceId).ToArray(), ColumnKind.Text),

@@ -9,10 +9,10 @@ internal static class RunColumns
 {
     public const string All =
         "run_id, tenant, name, status, reason, requester, business_scope, accepted_at, updated_at, deadline_at, ended_at, failed_step, failed_detail, "
-        + "steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version, costs";
+        + "steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version, costs, marks";
 
     /// <summary>Number of columns in <see cref="All"/>; what a query adds stands behind them.</summary>
-    public const int Count = 27;
+    public const int Count = 28;
 
     public static RunSummary Read(SqlDialect sql, DbDataReader row) =>
         new RunSummary(
@@ -42,5 +42,8 @@ internal static class RunColumns
             Tokens: row.GetInt64(23),
             CostMicroUsd: row.GetInt64(24),
             Version: row.GetInt64(25)
-        ).With(RunCost.Parse(row.Text(26)));
+        )
+        {
+            Marks = RunMarks.Parse(row.Text(27)),
+        }.With(RunCost.Parse(row.Text(26)));
 }

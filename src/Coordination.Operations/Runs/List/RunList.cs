@@ -17,6 +17,7 @@ internal sealed class RunList(IProjectionLink link)
 
     private readonly ProjectionReads reads = new(link, link is PostgresLink);
     private readonly ProjectionWrites writes = new(link.Dialect, link is PostgresLink);
+    private readonly MarkProjection marking = new(link, new ProjectionReads(link, link is PostgresLink));
     private Dictionary<Guid, long> seen = [];
     private ProjectionState state = new(0, 0, Filled: false, null, null);
     private Guid swept;
@@ -127,6 +128,7 @@ internal sealed class RunList(IProjectionLink link)
         var sums = await reads.SumsAsync(runs, cancellationToken);
         var costs = await reads.CostsAsync(runs, cancellationToken);
         var asking = await reads.AskingPeopleAsync(runs, cancellationToken);
+        var marks = await marking.OfAsync(sources, cancellationToken);
         var counts = new Dictionary<string, long>(StringComparer.Ordinal);
         void Add(string status, int by) => counts[status] = counts.GetValueOrDefault(status) + by;
         var version = state.Version;
@@ -142,7 +144,7 @@ internal sealed class RunList(IProjectionLink link)
                     asking.Contains(run.RunId)
                 )
                 .With(costs.GetValueOrDefault(run.RunId, RunCost.None));
-            statements.Add(writes.Put(row, run));
+            statements.Add(writes.Put(row with { Marks = RunMarks.Bounded(marks[run.RunId]) }, run));
             Add(row.Status, 1);
             if (listed.TryGetValue(run.RunId, out var old))
                 Add(old.Status, -1);

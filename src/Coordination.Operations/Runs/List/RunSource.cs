@@ -59,7 +59,9 @@ internal sealed record SourceStep(
     string? WaitingOn,
     DateTimeOffset? WaitEndsAt,
     bool InDoubt,
-    Suspended? Wait = null
+    Suspended? Wait = null,
+    long? WorkedMs = null,
+    int StoredBytes = 0
 );
 
 /// <summary>What is summed over a run's history and journal.</summary>

@@ -42,5 +42,8 @@ public sealed record RunSummary(
     /// <summary>The cost including child runs and votes. Null if no paid call is recorded, and for an earlier moment of the run.</summary>
     public Spend? TotalCost { get; init; }
 
+    /// <summary>Signs of trouble that caused no failure. Null if there are none, and for an earlier moment of the run.</summary>
+    public IReadOnlyList<RunMark>? Marks { get; init; }
+
     internal RunSummary With(RunCost cost) => cost.Total.Calls == 0 ? this : this with { OwnCost = cost.Own, TotalCost = cost.Total };
 }

@@ -27,6 +27,9 @@ internal static class RunWords
         Add("stuck", run.Stuck is null ? null : "yes");
         Add("indoubt", run.InDoubt ? "yes" : null);
         Add("trace", traceId);
+        Add("mark", run.Marks is null ? null : RunMarks.Any);
+        foreach (var kind in run.Marks?.Select(mark => mark.Kind).Distinct(StringComparer.Ordinal) ?? [])
+            Add("mark", kind);
         foreach (var agent in run.Agents)
             Add("agent", agent);
         return terms;

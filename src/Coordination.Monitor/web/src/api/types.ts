@@ -194,7 +194,13 @@ export interface RunSummary {
   costMicroUsd: number
   /** Null if no paid call is recorded. */ ownCost?: Spend | null
   /** With child runs and votes. Also null for an earlier moment. */ totalCost?: Spend | null
+  /** Signs of trouble that caused no failure. Null if there are none. */ marks?: RunMark[] | null
   /** Rises with every change; a patch that is not newer is ignored. */ version: number
+}
+export interface RunMark {
+  kind: string
+  /** Null if it concerns the whole run. */ stepId: string | null
+  reason: string
 }
 // GET /runs/count?q=   counts to 10,000 exactly, beyond it says so
 export interface RunCount {
@@ -246,6 +252,7 @@ export interface QueryField {
 // GET /runs/{id}?at=seq
 export interface RunDetail {
   run: RunSummary
+  /** A recent run of the same plan that completed without marks. */ goodRunId?: Guid | null
   transactionId: Guid
   joinedRunId: Guid | null
   /** One sentence by rule, from our own words and names: what happened or what it waits for. */ story: string
@@ -711,6 +718,16 @@ export interface StepDifference {
   inB: boolean
   same: boolean
   fields: FieldDifference[]
+  values?: ValueDifference[] | null
+  /** Not all differences are listed. */ more?: boolean | null
+  /** Some values were too large to compare. */ partial?: boolean | null
+}
+export interface ValueDifference {
+  part: string
+  /** Null if the field and its values are withheld. */ path: string | null
+  a: string | null
+  b: string | null
+  /** It does not make the step differ. */ incidental: boolean
 }
 export interface FieldDifference {
   field: string

@@ -1,12 +1,11 @@
 import { Link } from 'wouter'
 import { queryString } from '../api/client'
-import { still, useApi } from '../api/queries'
+import { hasRole, still, useApi, useMe } from '../api/queries'
 import type { RunComparison, RunSummary } from '../api/types'
 import { Button } from '../ui/Button'
 import { Chip, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { Icon } from '../ui/Icon'
-import { AgentLink } from '../ui/Linked'
 import { runMark } from '../ui/marks'
 import { Page, Panel, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
@@ -14,7 +13,9 @@ import { Lasted } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
+import own from './compare.module.css'
 import css from './run.module.css'
+import { StepDifferences, StepVerdict } from './StepDifferences'
 import { comparedField, comparedValue } from './words'
 
 const Side = ({ run, letter }: { run: RunSummary; letter: string }) => (
@@ -37,19 +38,15 @@ const Side = ({ run, letter }: { run: RunSummary; letter: string }) => (
   </Panel>
 )
 
-/** A field of a step. */
-const Value = ({ field, value }: { field: string; value: string | null }) =>
-  value !== null && /^(agentType|undoneBy)$/.test(field) ? (
-    <AgentLink type={value} />
-  ) : (
-    <Untrusted text={comparedValue(field, value, true)} none="–" max={160} />
-  )
-
 export const ComparePage = (_: { params: Record<string, string | undefined> }) => {
   const [params, set] = useParams()
   const a = params.get('a') ?? ''
   const b = params.get('b') ?? ''
-  const query = useApi<RunComparison>(still, `/runs/compare${queryString({ a, b })}`, { enabled: a !== '' && b !== '' })
+  const ignore = params.get('ignore') ?? ''
+  const me = useMe()
+  const mayRead = hasRole(me.data, 'payload-reader')
+  const path = mayRead ? `/runs/compare/values${queryString({ a, b, ignore })}` : `/runs/compare${queryString({ a, b })}`
+  const query = useApi<RunComparison>(still, path, { enabled: a !== '' && b !== '' && !me.isPending })
   return (
     <Page
       title="Compare two runs"
@@ -65,9 +62,9 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
         onSubmit={event => {
           event.preventDefault()
           const form = new FormData(event.currentTarget)
-          set({ a: String(form.get('a')).trim(), b: String(form.get('b')).trim() })
+          set({ a: String(form.get('a')).trim(), b: String(form.get('b')).trim(), ignore: String(form.get('ignore') ?? '').trim() || null })
         }}
-        key={`${a} ${b}`}
+        key={`${a} ${b} ${ignore}`}
       >
         <label className="row">
           A <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="a" defaultValue={a} placeholder="Run id" />
@@ -75,6 +72,12 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
         <label className="row">
           B <input className={control.input} style={{ width: 310, maxWidth: '100%' }} name="b" defaultValue={b} placeholder="Run id" />
         </label>
+        {mayRead && (
+          <label className="row">
+            Ignore{' '}
+            <input className={control.input} name="ignore" defaultValue={ignore} maxLength={1000} placeholder="requestId, createdAt" />
+          </label>
+        )}
         <Button type="submit">Compare</Button>
       </form>
       {a === '' || b === '' ? (
@@ -91,25 +94,61 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                 <Side run={data.a} letter="A" />
                 <Side run={data.b} letter="B" />
               </div>
+              <p className="muted">
+                {mayRead
+                  ? 'The audit log records that you read the payloads of both runs.'
+                  : 'The fields and values of payloads require the payload-reader role.'}
+              </p>
               {data.first ? (
                 <Panel tone="warn" testId="first-difference">
                   <div className="row">
                     <Icon name="warn" />
                     <strong>First difference</strong>
-                    {data.first.stepId && <Tag>{data.first.stepId}</Tag>}
+                    {data.first.stepId && (
+                      <Tag>
+                        <Untrusted text={data.first.stepId} line />
+                      </Tag>
+                    )}
                     {data.first.seqA !== null && <Link href={`/runs/${a}/state?at=${data.first.seqA}`}>A at event {data.first.seqA}</Link>}
                     {data.first.seqB !== null && <Link href={`/runs/${b}/state?at=${data.first.seqB}`}>B at event {data.first.seqB}</Link>}
                   </div>
                   <Untrusted text={data.first.what} />
+                  {data.steps
+                    .filter(step => step.stepId === data.first?.stepId)
+                    .map(step => (
+                      <StepDifferences key={step.stepId} step={step} />
+                    ))}
                 </Panel>
               ) : (
                 <Panel>
                   <div className="row">
                     <Icon name="check" />
-                    Both runs have the same sequence of events.
+                    {data.steps.some(step => step.partial)
+                      ? 'No difference was found, but some steps were too large to compare.'
+                      : 'Both runs have the same events, inputs, calls and outputs.'}
                   </div>
                 </Panel>
               )}
+              <Section
+                title="Step by step"
+                id="steps"
+                note={`${data.steps.filter(step => step.same).length} of ${data.steps.length} are the same`}
+              >
+                <div className="stack">
+                  {data.steps.map(step => (
+                    <div key={step.stepId} className={own.step} data-testid="compared-step">
+                      <h3>
+                        <Untrusted text={step.stepId} line /> <StepVerdict step={step} />
+                      </h3>
+                      {step.stepId !== data.first?.stepId ? (
+                        <StepDifferences step={step} />
+                      ) : (
+                        <p className="muted">See the first difference above.</p>
+                      )}
+                    </div>
+                  ))}
+                </div>
+              </Section>
               <Section title="Run summary" id="fields">
                 <Table
                   label="Differences of the runs"
@@ -121,56 +160,6 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                     { key: 'field', head: 'Field', cell: row => comparedField(row.field) },
                     { key: 'a', head: 'A', cell: row => <Untrusted text={comparedValue(row.field, row.a, false)} none="–" /> },
                     { key: 'b', head: 'B', wide: true, cell: row => <Untrusted text={comparedValue(row.field, row.b, false)} none="–" /> },
-                  ]}
-                />
-              </Section>
-              <Section
-                title="Step by step"
-                id="steps"
-                note={`${data.steps.filter(step => step.same).length} of ${data.steps.length} have the same status; payloads are not compared`}
-              >
-                <Table
-                  label="Steps compared"
-                  rows={data.steps}
-                  id={row => row.stepId}
-                  tone={row => (row.same ? undefined : 'warn')}
-                  columns={[
-                    { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
-                    {
-                      key: 'same',
-                      head: 'Result',
-                      cell: row =>
-                        row.same ? (
-                          'same status'
-                        ) : !row.inA ? (
-                          <Tag tone="warn">only in B</Tag>
-                        ) : !row.inB ? (
-                          <Tag tone="warn">only in A</Tag>
-                        ) : (
-                          <Tag tone="warn">differs</Tag>
-                        ),
-                      nowrap: true,
-                    },
-                    {
-                      key: 'a',
-                      head: 'In A',
-                      cell: row =>
-                        row.fields.map(field => (
-                          <div key={field.field}>
-                            <span className="muted">{comparedField(field.field)}</span> <Value field={field.field} value={field.a} />
-                          </div>
-                        )),
-                    },
-                    {
-                      key: 'b',
-                      head: 'In B',
-                      cell: row =>
-                        row.fields.map(field => (
-                          <div key={field.field}>
-                            <span className="muted">{comparedField(field.field)}</span> <Value field={field.field} value={field.b} />
-                          </div>
-                        )),
-                    },
                   ]}
                 />
               </Section>

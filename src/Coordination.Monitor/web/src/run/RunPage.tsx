@@ -33,6 +33,7 @@ import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
 import { HeldBy } from './HeldBy'
 import { LockWaits } from './LockWaits'
+import { Marks } from './Marks'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
@@ -176,6 +177,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
       )}
       <Reruns />
       <RemainingEffects />
+      <Marks />
       <Button
         small
         look="quiet"

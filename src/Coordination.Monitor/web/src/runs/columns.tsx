@@ -1,12 +1,13 @@
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
 import type { RunSummary } from '../api/types'
-import { Chip } from '../ui/Chip'
+import { Chip, Tag } from '../ui/Chip'
 import { CopyButton } from '../ui/Copy'
 import { compact, count } from '../ui/format'
 import { costsMore, ownCost, totalCost } from '../ui/runCost'
 import { AgentLinks, Awaited } from '../ui/Linked'
 import { isSuspension, runMark } from '../ui/marks'
+import { revealedText } from '../ui/revealed'
 import { Ago, Lasted, Until, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import css from './runs.module.css'
@@ -63,6 +64,28 @@ const Now = ({ run }: { run: RunSummary }) => {
   return (
     <span className={`${css.why} muted`}>
       <Untrusted text={run.reason} line />
+    </span>
+  )
+}
+/** The kinds of a run's marks stand before its activity; their tooltips give the steps and the reasons. */
+const Activity = ({ run }: { run: RunSummary }) => {
+  const marks = run.marks ?? []
+  if (marks.length === 0) return <Now run={run} />
+  return (
+    <span className={css.marked} data-testid="marked">
+      {[...new Set(marks.map(mark => mark.kind))].map(kind => (
+        <Tag
+          key={kind}
+          tone="warn"
+          title={marks
+            .filter(mark => mark.kind === kind)
+            .map(mark => `${mark.stepId ?? 'Run'}: ${mark.reason}`)
+            .join('\n')}
+        >
+          {revealedText(kind)}
+        </Tag>
+      ))}
+      <Now run={run} />
     </span>
   )
 }
@@ -130,11 +153,11 @@ export const columns: readonly RunColumn[] = [
   {
     key: 'now',
     name: 'Activity',
-    hint: 'The failure reason, the current step or the current wait',
+    hint: 'Marks, and the failure reason, the current step or the current wait',
     width: 'minmax(170px, 1.5fr)',
     usual: true,
     worth: 9,
-    cell: run => <Now run={run} />,
+    cell: run => <Activity run={run} />,
   },
   {
     key: 'steps',

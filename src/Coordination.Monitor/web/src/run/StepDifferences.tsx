@@ -1,0 +1,75 @@
+import type { StepDifference } from '../api/types'
+import { Tag } from '../ui/Chip'
+import { AgentLink } from '../ui/Linked'
+import { Table } from '../ui/Table'
+import { Untrusted } from '../ui/Untrusted'
+import css from './compare.module.css'
+import { comparedField, comparedValue } from './words'
+
+const partNames = new Map([
+  ['input', 'Input'],
+  ['answers', 'Human answers'],
+  ['toolCalls', 'Tool calls'],
+  ['effects', 'Effects'],
+  ['output', 'Output'],
+  ['usage', 'Usage'],
+])
+
+const Field = ({ field, value }: { field: string; value: string | null }) =>
+  value !== null && /^(agentType|undoneBy)$/.test(field) ? (
+    <AgentLink type={value} />
+  ) : (
+    <Untrusted text={comparedValue(field, value, true)} none="–" max={160} />
+  )
+
+/** What differs in one step, one row for each field. */
+export const StepDifferences = ({ step }: { step: StepDifference }) => {
+  const rows = [
+    ...(step.values ?? []).map(value => ({
+      incidental: value.incidental,
+      name: (
+        <>
+          <span className="muted">
+            <Untrusted text={partNames.get(value.part) ?? value.part} />
+          </span>{' '}
+          {value.part === 'usage' ? <Untrusted text={comparedField(value.path ?? '')} /> : <Untrusted text={value.path} mono />}{' '}
+          {value.incidental && <Tag title="A generated id or time, an ignored field, or a token count within 10 %">incidental</Tag>}
+        </>
+      ),
+      a: <Untrusted text={value.a} mono none={value.path === null ? 'not shown' : 'absent'} max={510} />,
+      b: <Untrusted text={value.b} mono none={value.path === null ? 'not shown' : 'absent'} max={510} />,
+    })),
+    ...step.fields.map(({ field, a, b }) => ({
+      incidental: false,
+      name: <>{comparedField(field)}</>,
+      a: <Field field={field} value={a} />,
+      b: <Field field={field} value={b} />,
+    })),
+  ].map((row, index) => ({ ...row, index }))
+  return (
+    <div className={css.differences}>
+      {rows.length > 0 && (
+        <Table
+          label="Differences of the step"
+          rows={rows}
+          id={row => row.index}
+          tone={row => (row.incidental ? undefined : 'warn')}
+          columns={[
+            { key: 'field', head: 'Field', cell: row => row.name },
+            { key: 'a', head: 'A', cell: row => row.a },
+            { key: 'b', head: 'B', cell: row => row.b },
+          ]}
+        />
+      )}
+      {step.more && <p className="muted">The step has more differences than are listed.</p>}
+      {step.partial && <p className="muted">Some of its values or calls are missing or too large, and were not compared by field.</p>}
+    </div>
+  )
+}
+
+export const StepVerdict = ({ step }: { step: StepDifference }) => {
+  if (step.same) return <Tag tone="ok">same</Tag>
+  if (!step.inA || !step.inB) return <Tag tone="warn">only in {step.inA ? 'A' : 'B'}</Tag>
+  const differs = step.fields.length > 0 || step.values?.some(value => !value.incidental)
+  return <Tag tone="warn">{differs ? 'differs' : 'partly compared'}</Tag>
+}
