@@ -32,7 +32,8 @@ public abstract class When_runs_are_compared(ClerkFixture clerk)
         var shown = await Host.GetAsync($"runs/compare/values?a={good}&b={bad}", Reader);
         Differences(shown, "support").ShouldContain("toolCalls refund.arguments.amount: 49.90 | 499.00");
         Differences(shown, "support").ShouldContain("toolCalls lookup #3:  | {\"page\":2}");
-        Differences(shown, "support").ShouldContain(line => line.StartsWith("effects refund@1.arguments.amount: 49.9", StringComparison.Ordinal));
+        Differences(shown, "support")
+            .ShouldContain(line => line.StartsWith("effects refund@1.arguments.amount: 49.9", StringComparison.Ordinal));
         Differences(shown, "support").ShouldContain("output refunded: 49.90 | 499.00");
         Differences(shown, "verify").ShouldContain("input paid: 49.90 | 499.00");
         Items(shown, "steps").ShouldAllBe(step => !step.GetProperty("same").GetBoolean());
@@ -58,12 +59,12 @@ public abstract class When_runs_are_compared(ClerkFixture clerk)
             clerk.Script.Answer = _ => ClerkScript.Says("Done", tokens);
             clerk.Script.Work = async (context, model) =>
             {
-                await context.Ask(model, [new(ChatRole.User, $"It is {DateTime.UtcNow:O}.")]);
+                await context.Ask(model, [new(ChatRole.User, $"It is {TimeProvider.System.GetUtcNow():O}.")]);
                 foreach (var order in orders)
                     await context.Effect(Refund, new { order }, (key, _) => Task.FromResult($"receipt {key}"));
                 return new
                 {
-                    note = $"Run {context.RunId}, request {context.NewId():N}, at {DateTimeOffset.UtcNow:O}",
+                    note = $"Run {context.RunId}, request {context.NewId():N}, at {TimeProvider.System.GetUtcNow():O}",
                     share = context.NextRandom(),
                     orders = orders.ToDictionary(order => order, _ => true),
                     session = Guid.NewGuid(),
@@ -88,7 +89,8 @@ public abstract class When_runs_are_compared(ClerkFixture clerk)
 
         Task<Guid> RunAsync(object value)
         {
-            clerk.Script.Work = async (context, _) => await context.Effect(Refund, new { order = "A-1" }, (_, _) => Task.FromResult(JsonSerializer.SerializeToElement(value)));
+            clerk.Script.Work = async (context, _) =>
+                await context.Effect(Refund, new { order = "A-1" }, (_, _) => Task.FromResult(JsonSerializer.SerializeToElement(value)));
             return Host.RunAsync(Support("large"));
         }
     }
@@ -121,7 +123,9 @@ public abstract class When_runs_are_compared(ClerkFixture clerk)
         };
         var paid = new Dictionary<string, string>(StringComparer.Ordinal) { ["paid"] = "support#/refunded" };
         return Host.RunAsync(
-            Plan.Named("refund").Step("support", "clerk").Step("verify", "critic", new { @do = verify }, after: ["support"], inputFrom: paid),
+            Plan.Named("refund")
+                .Step("support", "clerk")
+                .Step("verify", "critic", new { @do = verify }, after: ["support"], inputFrom: paid),
             new SubmitOptions { Requester = requester }
         );
 

@@ -22,7 +22,9 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
         var empty = await AskAsync("answers", ClerkScript.Says(new TextReasoningContent("Let me think.")));
         var foreign = await Host.RunAsync(Support("answers"), new SubmitOptions { Tenant = "other" });
 
-        (await MarksAsync(truncated)).ShouldBe(["truncated support: 1 of 1 model answers was cut off by the token limit or a content filter."]);
+        (await MarksAsync(truncated)).ShouldBe([
+            "truncated support: 1 of 1 model answers was cut off by the token limit or a content filter.",
+        ]);
         (await MarksAsync(empty)).ShouldBe(["empty support: 1 of 1 model answers was empty."]);
         (await FoundAsync("name:answers mark:truncated")).ShouldBe([truncated]);
         (await FoundAsync("name:answers tenant:default mark:any")).ShouldBe([empty, truncated]);
@@ -36,8 +38,13 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
     public async Task A_replay_is_marked_only_if_it_leaves_its_recorded_course()
     {
         clerk.Script.Answer = _ => ClerkScript.Says("Done");
-        var clock = await TwiceAsync((context, model) => context.Ask(model, [new(ChatRole.User, $"It is {DateTime.UtcNow:O}.")]));
-        var forgetful = await TwiceAsync((context, _) => context.Attempt == 1 ? context.Effect(Mail, new { to = "ann" }, (_, _) => Task.FromResult(1)) : Task.CompletedTask);
+        var clock = await TwiceAsync(
+            (context, model) => context.Ask(model, [new(ChatRole.User, $"It is {TimeProvider.System.GetUtcNow():O}.")])
+        );
+        var forgetful = await TwiceAsync(
+            (context, _) =>
+                context.Attempt == 1 ? context.Effect(Mail, new { to = "ann" }, (_, _) => Task.FromResult(1)) : Task.CompletedTask
+        );
         var faithful = await TwiceAsync(
             async (context, model) =>
             {
@@ -46,7 +53,11 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
                     await context.Ask(model, [new(ChatRole.User, "Plan it.")]);
                     await context.KeepAsync("planned", true);
                 }
-                await context.Effect(Mail, new { to = "ann" }, async (_, _) => (await context.Ask(model, [new(ChatRole.User, "Write.")])).Text);
+                await context.Effect(
+                    Mail,
+                    new { to = "ann" },
+                    async (_, _) => (await context.Ask(model, [new(ChatRole.User, "Write.")])).Text
+                );
                 await context.Ask(model, [new(ChatRole.User, "Check it.")]);
                 if (context.Attempt == 2)
                     await context.Ask(model, [new(ChatRole.User, "Sum it up.")]);
@@ -107,7 +118,9 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
         clerk.Script.Work = async (context, model) =>
         {
             await work(context, model);
-            return context.Attempt == 1 ? throw new TransientFailure("busy") { RetryAfter = TimeSpan.FromMilliseconds(1) } : new { done = true };
+            return context.Attempt == 1
+                ? throw new TransientFailure("busy") { RetryAfter = TimeSpan.FromMilliseconds(1) }
+                : new { done = true };
         };
         return Host.RunAsync(Support("replay"));
     }

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
-using Coordination.Workers;
 
 namespace Coordination.Operations;
 
@@ -89,7 +88,9 @@ internal sealed class RunValueReads(Reads reads)
 
     private static StepValues WithCalls(StepValues step, List<Line> records)
     {
-        var calls = records.Where(record => record is { Key: not null, Kind: not JournalKind.Decision }).ToLookup(record => StopScopes.IsModelCall(record.Tool));
+        var calls = records
+            .Where(record => record is { Key: not null, Kind: not JournalKind.Decision })
+            .ToLookup(record => StopScopes.IsModelCall(record.Tool));
         var answers = calls[true].Select(record => CallBodies.Of(record.Result)).OfType<JsonElement>().ToList();
         step = step with
         {
