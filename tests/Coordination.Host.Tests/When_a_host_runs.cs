@@ -123,7 +123,9 @@ public sealed class When_a_host_runs : IAsyncLifetime
     {
         const string plan = """{ "name": "test", "steps": [{ "id": "a", "agentType": "away" }] }""";
         await using var source = Npgsql.NpgsqlDataSource.Create(database);
-        await using var agent = source.CreateCommand("INSERT INTO coordination.agent_type (agent_type, first_seen_at, claims) VALUES ('away', now(), TRUE)");
+        await using var agent = source.CreateCommand(
+            "INSERT INTO coordination.agent_type (agent_type, first_seen_at, claims) VALUES ('away', now(), TRUE)"
+        );
         await agent.ExecuteNonQueryAsync(Cancel);
         var id = (await SubmitAsync(plan, "--json")).Json.GetProperty("runId").GetGuid();
         await using var answer = source.CreateCommand(

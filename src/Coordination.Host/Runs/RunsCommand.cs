@@ -122,7 +122,18 @@ internal static class RunsCommand
                     runs,
                     _ =>
                     {
-                        var table = Output.Table("run", "name", "status", "waits for", "accepted", "ended", "requester", "about", "reason", "marks");
+                        var table = Output.Table(
+                            "run",
+                            "name",
+                            "status",
+                            "waits for",
+                            "accepted",
+                            "ended",
+                            "requester",
+                            "about",
+                            "reason",
+                            "marks"
+                        );
                         foreach (var run in runs)
                         {
                             table.AddTextRow(

@@ -13,7 +13,13 @@ internal static class CompareEndpoints
                 "/runs/compare",
                 async (Guid a, Guid b, RunPageReads page, ComparisonReads reads, CancellationToken stop) =>
                     Answer.Of(
-                        await reads.CompareAsync(await page.FileAsync(a, stop), await page.FileAsync(b, stop), withValues: false, Names(null), stop)
+                        await reads.CompareAsync(
+                            await page.FileAsync(a, stop),
+                            await page.FileAsync(b, stop),
+                            withValues: false,
+                            Names(null),
+                            stop
+                        )
                     )
             )
             .IsOfOwnRun("a", "b");

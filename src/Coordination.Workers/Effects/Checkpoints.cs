@@ -44,7 +44,8 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
         values.TryGetValue(name, out var json) ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)! : otherwise;
 
     public static bool IsCheckpoint(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool } && tool.StartsWith(Prefix, StringComparison.Ordinal);
+        record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }
+        && tool.StartsWith(Prefix, StringComparison.Ordinal);
 
     public void Replay(IEnumerable<JournalRecord> records)
     {

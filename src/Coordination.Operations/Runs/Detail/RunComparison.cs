@@ -39,20 +39,40 @@ public sealed record FieldDifference(string Field, string? A, string? B);
 /// </summary>
 internal static class RunCompare
 {
-    public static RunComparison Of(RunSummary a, RunFile fileA, RunSummary b, RunFile fileB, IReadOnlyDictionary<string, StepValueDifferences>? values = null)
+    public static RunComparison Of(
+        RunSummary a,
+        RunFile fileA,
+        RunSummary b,
+        RunFile fileB,
+        IReadOnlyDictionary<string, StepValueDifferences>? values = null
+    )
     {
         var stepsA = Steps(fileA);
         var stepsB = Steps(fileB);
         var ids = fileA.Plan.Concat(fileB.Plan).Select(step => step.StepId).Distinct(StringComparer.Ordinal).ToList();
-        List<StepDifference> steps = [.. ids.Select(id => Compare(id, stepsA.GetValueOrDefault(id), stepsB.GetValueOrDefault(id), values?.GetValueOrDefault(id)))];
+        List<StepDifference> steps =
+        [
+            .. ids.Select(id => Compare(id, stepsA.GetValueOrDefault(id), stepsB.GetValueOrDefault(id), values?.GetValueOrDefault(id))),
+        ];
         return new RunComparison(a, b, First(steps, fileA, fileB), steps, Differences(Run(a), Run(b)));
     }
 
-    private static StepDifference Compare(string id, (PlanStepRow Plan, StepRow? Row)? a, (PlanStepRow Plan, StepRow? Row)? b, StepValueDifferences? values)
+    private static StepDifference Compare(
+        string id,
+        (PlanStepRow Plan, StepRow? Row)? a,
+        (PlanStepRow Plan, StepRow? Row)? b,
+        StepValueDifferences? values
+    )
     {
         var fields = Differences(a is { } left ? Step(left.Plan, left.Row) : [], b is { } right ? Step(right.Plan, right.Row) : []);
         var hasSameValues = values is null || (!values.IsPartial && values.Listed.All(value => value.Incidental));
-        return new StepDifference(id, a is not null, b is not null, fields.Count == 0 && hasSameValues && a is not null && b is not null, fields)
+        return new StepDifference(
+            id,
+            a is not null,
+            b is not null,
+            fields.Count == 0 && hasSameValues && a is not null && b is not null,
+            fields
+        )
         {
             Values = values?.Listed ?? [],
             More = values?.HasMore ?? false,
@@ -65,7 +85,9 @@ internal static class RunCompare
     {
         var entriesA = a.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
         var entriesB = b.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
-        return steps.Select(step => step.StepId).Prepend("")
+        return steps
+            .Select(step => step.StepId)
+            .Prepend("")
             .Select(id => First(id, [.. entriesA[id]], [.. entriesB[id]]))
             .Concat(steps.Select(step => FirstValue(step, entriesA[step.StepId], entriesB[step.StepId])))
             .OfType<FirstDifference>()
@@ -73,20 +95,24 @@ internal static class RunCompare
             .FirstOrDefault();
 
         // Whether a step is suspended depends on timing, and the run's own fields tell who submitted it.
-        static bool Counts(RunEvent entry) => entry.Event is not (HistoryEvents.StepSuspended or HistoryEvents.StepResumed or HistoryEvents.Accepted or HistoryEvents.Joined);
+        static bool Counts(RunEvent entry) =>
+            entry.Event is not (HistoryEvents.StepSuspended or HistoryEvents.StepResumed or HistoryEvents.Accepted or HistoryEvents.Joined);
     }
 
     /// <summary>Dates a different input to the step's start and anything else to its end, so that a cause precedes the inputs that it changes.</summary>
     private static FirstDifference? FirstValue(StepDifference step, IEnumerable<RunEvent> a, IEnumerable<RunEvent> b)
     {
         var parts = step.Values!.Where(value => !value.Incidental).Select(value => value.Part).Distinct(StringComparer.Ordinal).ToList();
-        return parts.Count == 0 ? null : new FirstDifference(Seq(a), Seq(b), step.StepId, $"different {string.Join(", ", parts.Select(Name))}");
+        return parts.Count == 0
+            ? null
+            : new FirstDifference(Seq(a), Seq(b), step.StepId, $"different {string.Join(", ", parts.Select(Name))}");
 
         int? Seq(IEnumerable<RunEvent> entries) =>
             (
                 parts.Contains(ValueComparison.Input)
                     ? entries.FirstOrDefault()
-                    : entries.FirstOrDefault(entry => entry.Event is HistoryEvents.StepCompleted or HistoryEvents.StepFailed) ?? entries.LastOrDefault()
+                    : entries.FirstOrDefault(entry => entry.Event is HistoryEvents.StepCompleted or HistoryEvents.StepFailed)
+                        ?? entries.LastOrDefault()
             )?.Seq;
 
         static string Name(string part) => part == "toolCalls" ? "tool calls" : part;
@@ -113,7 +139,17 @@ internal static class RunCompare
             entry
                 .Detail.Where(detail =>
                     detail.Key
-                        is not ("incident" or "delayMs" or "ballot" or "waitedMs" or "workedMs" or "lockWaitMs" or "heldMs" or "version" or "run")
+                        is not (
+                            "incident"
+                            or "delayMs"
+                            or "ballot"
+                            or "waitedMs"
+                            or "workedMs"
+                            or "lockWaitMs"
+                            or "heldMs"
+                            or "version"
+                            or "run"
+                        )
                 )
                 .OrderBy(detail => detail.Key, StringComparer.Ordinal)
                 .Select(detail => $"{detail.Key}={detail.Value}")

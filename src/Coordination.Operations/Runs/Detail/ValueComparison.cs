@@ -91,12 +91,19 @@ internal static class ValueComparison
             ));
 
     /// <summary>Pairs the calls of each tool: first those with equal arguments, because parallel calls have no fixed order, then the rest in order.</summary>
-    private static IEnumerable<ValuePair> Calls(string part, IReadOnlyList<ComparedCall> a, IReadOnlyList<ComparedCall> b, JsonComparer json)
+    private static IEnumerable<ValuePair> Calls(
+        string part,
+        IReadOnlyList<ComparedCall> a,
+        IReadOnlyList<ComparedCall> b,
+        JsonComparer json
+    )
     {
         foreach (var tool in a.Concat(b).Select(call => call.Tool).Distinct(StringComparer.Ordinal))
         {
             var others = Hashed(b, tool, isOfA: false).ToList();
-            var matched = Hashed(a, tool, isOfA: true).Select(call => (A: call, B: Take(other => HaveEqualArguments(call, other)))).ToList();
+            var matched = Hashed(a, tool, isOfA: true)
+                .Select(call => (A: call, B: Take(other => HaveEqualArguments(call, other))))
+                .ToList();
             List<(ComparedCall? A, ComparedCall? B)> pairs = [.. matched.Select(pair => (pair.A, pair.B ?? Take(_ => true)))];
             pairs.AddRange(others.Select(other => ((ComparedCall?)null, (ComparedCall?)other)));
             var name = Text.Bounded(tool, 100);
@@ -118,7 +125,9 @@ internal static class ValueComparison
         }
 
         IEnumerable<ComparedCall> Hashed(IEnumerable<ComparedCall> calls, string tool, bool isOfA) =>
-            calls.Where(call => call.Tool == tool).Select(call => call with { HashCode = call.Arguments is { } arguments ? json.HashOf(arguments, isOfA) : null });
+            calls
+                .Where(call => call.Tool == tool)
+                .Select(call => call with { HashCode = call.Arguments is { } arguments ? json.HashOf(arguments, isOfA) : null });
 
         bool HaveEqualArguments(ComparedCall left, ComparedCall right)
         {

@@ -105,7 +105,8 @@ internal static class MarkRules
             _ => value.ValueKind == JsonValueKind.Null,
         };
 
-    public static RunMark BlankOutput(string stepId) => new(RunMarks.Empty, stepId, "Its output is empty, although it usually has content.");
+    public static RunMark BlankOutput(string stepId) =>
+        new(RunMarks.Empty, stepId, "Its output is empty, although it usually has content.");
 
     private static Usage UsageOf(SourceStep step, StepActivity? journal) =>
         new(

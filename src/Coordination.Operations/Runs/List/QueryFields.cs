@@ -26,7 +26,11 @@ internal static class QueryFields
     [
         (new("status", "The run's status, as shown on its badge", "status:failed,partial", StatusWords.All), FieldKind.Status, "status"),
         (new("stuck", "The run cannot make progress without intervention", "stuck:yes", Yes), FieldKind.Flag, "stuck"),
-        (new("mark", "A sign of trouble that caused no failure", "mark:truncated", [RunMarks.Any, .. RunMarks.Kinds]), FieldKind.Term, "mark"),
+        (
+            new("mark", "A sign of trouble that caused no failure", "mark:truncated", [RunMarks.Any, .. RunMarks.Kinds]),
+            FieldKind.Term,
+            "mark"
+        ),
         (new("name", "The plan's name", "name:ticket-triage", null), FieldKind.Term, "name"),
         (new("requester", "Who submitted the run", "requester:billing", null), FieldKind.Term, "requester"),
         (new("scope", "The whole business key; 'about' is an alias", "scope:\"order 7\"", null), FieldKind.Term, "scope"),
