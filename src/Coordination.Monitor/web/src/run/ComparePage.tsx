@@ -75,7 +75,14 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
         {mayRead && (
           <label className="row">
             Ignore{' '}
-            <input className={control.input} name="ignore" defaultValue={ignore} maxLength={1000} placeholder="requestId, createdAt" />
+            <input
+              className={control.input}
+              style={{ width: 200, maxWidth: '100%' }}
+              name="ignore"
+              defaultValue={ignore}
+              maxLength={1000}
+              placeholder="requestId, createdAt"
+            />
           </label>
         )}
         <Button type="submit">Compare</Button>

@@ -22,6 +22,10 @@ const Field = ({ field, value }: { field: string; value: string | null }) =>
     <Untrusted text={comparedValue(field, value, true)} none="–" max={160} />
   )
 
+const Value = ({ text, withheld }: { text: string | null; withheld: boolean }) => (
+  <Untrusted text={text} mono none={withheld ? 'not shown' : 'absent'} max={510} />
+)
+
 /** What differs in one step, one row for each field. */
 export const StepDifferences = ({ step }: { step: StepDifference }) => {
   const rows = [
@@ -36,8 +40,8 @@ export const StepDifferences = ({ step }: { step: StepDifference }) => {
           {value.incidental && <Tag title="A generated id or time, an ignored field, or a token count within 10 %">incidental</Tag>}
         </>
       ),
-      a: <Untrusted text={value.a} mono none={value.path === null ? 'not shown' : 'absent'} max={510} />,
-      b: <Untrusted text={value.b} mono none={value.path === null ? 'not shown' : 'absent'} max={510} />,
+      a: <Value text={value.a} withheld={value.path === null} />,
+      b: <Value text={value.b} withheld={value.path === null} />,
     })),
     ...step.fields.map(({ field, a, b }) => ({
       incidental: false,
