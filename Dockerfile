@@ -23,6 +23,7 @@ COPY src/Coordination.Sagas/*.csproj src/Coordination.Sagas/packages.lock.json s
 COPY src/Coordination.Workers/*.csproj src/Coordination.Workers/packages.lock.json src/Coordination.Workers/
 COPY src/Coordination.Operations/*.csproj src/Coordination.Operations/packages.lock.json src/Coordination.Operations/
 COPY src/Coordination.Monitor/*.csproj src/Coordination.Monitor/*.targets src/Coordination.Monitor/packages.lock.json src/Coordination.Monitor/
+COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/
 COPY src/Coordination.Host/*.csproj src/Coordination.Host/packages.lock.json src/Coordination.Host/
 COPY samples/TicketTriage/*.csproj samples/TicketTriage/packages.lock.json samples/TicketTriage/
 RUN --mount=type=cache,target=/nuget \

@@ -10,6 +10,9 @@ x-ours: &ours
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
+x-telemetry: &telemetry
+  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
+
 x-agent: &agent
   <<: *ours
   image: coordination-triage
@@ -161,6 +164,7 @@ services:
       # The port below is this machine's alone. Whoever reaches it has these roles: viewer, operator, approver, admin, payload-reader.
       Coordination__Monitor__Enabled: "true"
       Coordination__Monitor__AllowAnonymous: ${COORDINATION_MONITOR_ROLES-viewer}
+      Coordination__Monitor__TraceUrl: ${COORDINATION_TRACE_URL:-}
       # True rejects messages from agents that use the shared user coordination-agent.
       Coordination__Guard__OnlyTeams: ${COORDINATION_ONLY_TEAMS:-false}
       # The default leaves existing installations unchanged. New ones set Hold in .env: see docs/operating/compose.md.
@@ -196,43 +200,65 @@ services:
   agent-triage:
     <<: *agent
     command: ["triage"]
-    environment: { TEAM: reading }
+    environment: { <<: *telemetry, TEAM: reading }
     volumes: ["reading-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-policy:
     <<: *agent
     command: ["policy"]
-    environment: { TEAM: rules }
+    environment: { <<: *telemetry, TEAM: rules }
     volumes: ["rules-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-fraud:
     <<: *agent
     command: ["fraud"]
-    environment: { TEAM: payments }
+    environment: { <<: *telemetry, TEAM: payments }
     volumes: ["payments-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-mood:
     <<: *agent
     command: ["mood"]
-    environment: { TEAM: reading }
+    environment: { <<: *telemetry, TEAM: reading }
     volumes: ["reading-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-decide:
     <<: *agent
     command: ["decide"]
-    environment: { TEAM: rules }
+    environment: { <<: *telemetry, TEAM: rules }
     volumes: ["rules-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-hold:
     <<: *agent
     command: ["hold"]
-    environment: { TEAM: payments }
+    environment: { <<: *telemetry, TEAM: payments }
     volumes: ["payments-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-refund:
     <<: *agent
     command: ["refund"]
-    environment: { TEAM: payments }
+    environment: { <<: *telemetry, TEAM: payments }
     volumes: ["payments-secrets:/run/coordination:ro", "triage-data:/data"]
   agent-reply:
     <<: *agent
     command: ["reply"]
-    environment: { TEAM: post }
+    environment: { <<: *telemetry, TEAM: post }
     volumes: ["post-secrets:/run/coordination:ro", "triage-data:/data"]
+
+  # A collector and viewers for traces and metrics: see docs/operating/tracing.md. The viewers have no sign-in and no durable storage.
+  collector:
+    <<: *ours
+    image: otel/opentelemetry-collector-contrib:0.148.0
+    profiles: [telemetry]
+    command: ["--config=/deploy/collector.yml", "--config=/deploy/${COORDINATION_COLLECTOR_CONFIG:-collector.yml}"]
+    volumes:
+      - ./deploy/otel:/deploy:ro
+  jaeger:
+    <<: *ours
+    image: jaegertracing/jaeger:2.11.0
+    profiles: [telemetry]
+    ports:
+      - "127.0.0.1:${COORDINATION_JAEGER_PORT:-16686}:16686"
+  prometheus:
+    <<: *ours
+    image: prom/prometheus:v3.5.0
+    profiles: [telemetry]
+    command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--web.enable-otlp-receiver"]
+    ports:
+      - "127.0.0.1:${COORDINATION_PROMETHEUS_PORT:-9090}:9090"
 
 volumes:
   postgres-data:

@@ -20,6 +20,7 @@ if (args.Contains("--help"))
           bench/journal.sh [--rounds N]     interleaved rounds, 1 to 20; 5 where nothing is said
           bench/journal.sh --budgets        only what a budget adds to a model call; under a minute
           bench/journal.sh --turns          only how long a small tenant waits behind a large one; about a minute
+          bench/journal.sh --telemetry      only what telemetry costs, and a dead collector; under three minutes
 
         The call itself takes a millisecond. "raw" is a row written by hand before and after it, each in a commit of its own.
         """
@@ -39,6 +40,12 @@ if (args is ["--turns"])
     return 0;
 }
 
+if (args is ["--telemetry"])
+{
+    await TelemetryCost.RunAsync();
+    return 0;
+}
+
 var rounds =
     args is ["--rounds", var text] && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n is >= 1 and <= 20
         ? n
@@ -46,7 +53,7 @@ var rounds =
     : 0;
 if (rounds == 0)
 {
-    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns]");
+    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns | --telemetry]");
     return 2;
 }
 

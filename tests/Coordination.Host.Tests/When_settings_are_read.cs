@@ -37,6 +37,18 @@ public sealed class When_settings_are_read : IDisposable
         "Coordination__Monitor__Notices__Line__0__Name=ann;Coordination__Monitor__Notices__Line__0__SecretFile=/nowhere/secret;"
             + "Coordination__Monitor__Notices__Line__0__Adress=x"
     )]
+    [InlineData(
+        "host --monitor --broker amqp://x --database Host=x",
+        "Coordination:Monitor:TraceUrl must be",
+        "https",
+        "Coordination__Monitor__TraceUrl=javascript:open({traceId})"
+    )]
+    [InlineData(
+        "host --monitor --broker amqp://x --database Host=x",
+        "Coordination:Monitor:TraceUrl must be",
+        "{traceId}",
+        "Coordination__Monitor__TraceUrl=https://jaeger.example.org/"
+    )]
     public async Task What_is_missing_or_malformed_is_named(string line, string first, string second, string environment = "")
     {
         var set = environment.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='));

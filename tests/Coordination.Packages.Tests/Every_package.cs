@@ -16,6 +16,7 @@ public sealed class Every_package(Feed feed)
         "Coordination.Sagas",
         "Coordination.Store",
         "Coordination.Store.Sqlite",
+        "Coordination.Telemetry",
         "Coordination.Workers",
     ];
 

@@ -22,6 +22,7 @@ internal static class AffectedTests
         ["Faults.Sink"] = ["Faults"],
         ["ScriptedProvider"] = ["Models"],
         ["Stored.Maker"] = ["Compatibility"],
+        ["Telemetry.Worker"] = ["Telemetry"],
         ["TestRun"] = ["Testing"],
     };
 

@@ -27,6 +27,7 @@ public static class Composition
         IHostApplicationBuilder builder = page is null ? Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings()) : page;
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Logging.SetMinimumLevel(options.Submits ? LogLevel.Error : LogLevel.Information);
+        builder.AddCoordinationTelemetry("ticket-triage");
         AddBackbone(builder.Services, options);
         AddOutsideWorld(builder.Services, options.Data);
         // The price of a model behind --chat-endpoint is not known here: set it with AddModelPrice to see cost beside the tokens.

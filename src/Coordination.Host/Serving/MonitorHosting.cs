@@ -22,6 +22,7 @@ internal static class MonitorHosting
         builder.Services.AddCoordinationMonitor(monitor =>
         {
             monitor.EnvironmentName = settings.EnvironmentName;
+            monitor.TraceUrl = settings.TraceUrl;
             settings.Notices?.ApplyTo(monitor.Notices);
             if (settings.Oidc is { } oidc)
             {

@@ -13,6 +13,9 @@ internal sealed class MonitorSettings
     /// <summary>Shown in the page's head.</summary>
     public string? EnvironmentName { get; set; }
 
+    /// <summary>The trace viewer's URL, with the placeholder <c>{traceId}</c>.</summary>
+    public string? TraceUrl { get; set; }
+
     /// <summary>Roles of everybody who reaches the address, with commas between.</summary>
     public string? AllowAnonymous { get; set; }
 
@@ -32,6 +35,8 @@ internal sealed class MonitorSettings
 
     public IEnumerable<string> Faults(string section)
     {
+        if (Coordination.Monitor.MonitorOptions.TraceUrlFault(TraceUrl) is { } wrong)
+            yield return $"{section}:{wrong}";
         if (!Path.StartsWith('/'))
             yield return $"{section}:Path is \"{Path}\": it must begin with /, for example /coordination.";
         if (AllowAnonymous is not null && Oidc is not null)

@@ -22,6 +22,9 @@ public sealed record Me(
 
     /// <summary>What agents may do in another's name; null where each team is kept to its own.</summary>
     public string? OpenDoor { get; init; }
+
+    /// <summary>The trace viewer's URL, with the placeholder <c>{traceId}</c>; null if there is none.</summary>
+    public string? TraceUrl { get; init; }
 }
 
 internal static class MeEndpoints
@@ -49,6 +52,7 @@ internal static class MeEndpoints
                             Tenants = viewer.Tenants is { } own ? [.. own.Order(StringComparer.Ordinal)] : null,
                             // A monitor beside the hosts does not know their guard.
                             OpenDoor = context.RequestServices.GetService<OpenDoor>()?.What,
+                            TraceUrl = options.TraceUrl is "" ? null : options.TraceUrl,
                         }
                     );
                 }

@@ -38,6 +38,9 @@ public sealed class MonitorOptions
     /// <summary>Where the page's sign-out leads; null: there is none.</summary>
     public string? SignOutPath { get; set; }
 
+    /// <summary>Links trace ids to a trace viewer, for example <c>https://jaeger.example.org/trace/{traceId}</c>. Null: they are not links.</summary>
+    public string? TraceUrl { get; set; }
+
     /// <summary>Operations on more targets than this ask a person to type the number. 1 to 10,000.</summary>
     public int ConfirmAbove { get; set; } = 100;
 
@@ -70,9 +73,21 @@ public sealed class MonitorOptions
             yield return $"MonitorOptions.ReadTimeout is {ReadTimeout}: it must be from 100 ms to 1 minute.";
         if (LiveConnections is < 1 or > 10_000)
             yield return $"MonitorOptions.LiveConnections is {LiveConnections}: it must be from 1 to 10,000.";
+        if (TraceUrlFault(TraceUrl) is { } wrong)
+            yield return $"MonitorOptions.{wrong}";
         foreach (var fault in Notices.Faults())
             yield return fault;
     }
+
+    internal static string? TraceUrlFault(string? template) =>
+        string.IsNullOrEmpty(template)
+        || (
+            template.Contains("{traceId}", StringComparison.Ordinal)
+            && Uri.TryCreate(template, UriKind.Absolute, out var url)
+            && url.Scheme is "http" or "https"
+        )
+            ? null
+            : "TraceUrl must be an http or https URL that contains {traceId}, for example https://jaeger.example.org/trace/{traceId}.";
 
     private static IEnumerable<MonitorRole> FromClaims(ClaimsPrincipal user) =>
         user

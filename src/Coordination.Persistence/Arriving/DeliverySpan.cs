@@ -9,24 +9,30 @@ internal static class DeliverySpan
     /// <summary>By this header MassTransit finds the span a received message belongs to.</summary>
     private const string ActivityHeader = "MT-Activity-Id";
 
-    private static readonly ActivitySource Traces = new(PersistenceMetrics.Name);
-
     /// <summary>Starts the span. Returns null if there is no listener or the message has no trace.</summary>
-    public static Activity? Start(OutgoingMessage message)
+    public static Activity? Start(OutgoingMessage message, string system = Spans.OwnSystem)
     {
         if (
-            !Traces.HasListeners()
+            !Spans.Source.HasListeners()
             || !message.Headers.TryGetValue(EnvelopeHeaders.TraceParent, out var parent)
-            || !ActivityContext.TryParse(parent, null, isRemote: true, out var context)
+            || !ActivityContext.TryParse(
+                parent,
+                message.Headers.GetValueOrDefault(EnvelopeHeaders.TraceState),
+                isRemote: true,
+                out var context
+            )
         )
         {
             return null;
         }
 
-        var span = Traces.StartActivity("deliver " + message.MessageType, ActivityKind.Producer, context);
-        span?.SetTag("messaging.message.id", message.MessageId);
-        span?.SetTag("messaging.destination.name", message.Destination);
-        span?.SetTag("coordination.group.id", message.GroupId);
+        var span = Spans.Source.StartActivity("deliver " + message.MessageType, ActivityKind.Producer, context);
+        if (span is { IsAllDataRequested: true })
+        {
+            span.SetMessaging(system, "deliver", "send", message.Destination, message.MessageId);
+            span.SetTag("coordination.group.id", message.GroupId);
+        }
+
         return span;
     }
 

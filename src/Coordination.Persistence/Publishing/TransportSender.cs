@@ -82,8 +82,20 @@ internal sealed class TransportSender(
 
     public async Task SendAsync(OutgoingMessage message, CancellationToken cancellationToken)
     {
-        using var span = DeliverySpan.Start(message);
-        message = span.Carry(message);
+        using var span = DeliverySpan.Start(message, rabbit is null ? Spans.OwnSystem : "rabbitmq");
+        try
+        {
+            await RouteAsync(span.Carry(message), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (span is not null && !cancellationToken.IsCancellationRequested)
+        {
+            span.SetError(error.GetType().Name);
+            throw;
+        }
+    }
+
+    private async Task RouteAsync(OutgoingMessage message, CancellationToken cancellationToken)
+    {
         if (rabbit is not null)
         {
             if (Exchange(message) is { } exchange)

@@ -54,6 +54,7 @@ public sealed class BallotDriver
     {
         var (message, saga) = (context.Message, context.Saga);
         var (work, cause, team) = (Work(context), Cause(context), TeamOf(context));
+        using var span = SagaSpan.Start(Wire.BallotsEndpoint, message, cause, own: null, ("coordination.ballot_id", message.BallotId));
         var now = await clock.NowWithinAsync(work, context.CancellationToken);
         var domain = check.DomainOf(message);
         var judged = domain is null
@@ -83,6 +84,7 @@ public sealed class BallotDriver
         if (opening is null)
         {
             saga.IsNothing = true;
+            span?.SetError(problems[0].Code);
             Refuse(work, cause, team, message.BallotId, problems);
             mail.RefusedToRun(work, cause, message, problems);
             return;
@@ -144,6 +146,13 @@ public sealed class BallotDriver
     {
         var (work, cause) = (Work(context), Cause(context));
         var before = OfTenant(context.Saga, context.Message, cause);
+        using var span = SagaSpan.Start(
+            Wire.BallotsEndpoint,
+            context.Message,
+            cause,
+            context.Saga.TraceParent,
+            ("coordination.ballot_id", context.Saga.CorrelationId)
+        );
         var now = await clock.NowWithinAsync(work, context.CancellationToken);
         var sender = SenderProof.Of(context);
         var stops = await reach.OfAsync(BallotClock.Of(before, context.Saga), isTimeUp: true, context.CancellationToken);

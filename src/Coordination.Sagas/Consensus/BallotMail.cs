@@ -182,18 +182,19 @@ internal sealed class BallotMail(EnvelopeFactory envelopes)
 
     /// <summary>Caused by the message in hand, with the identity, tenant and hops of the message that opened the ballot.</summary>
     private Envelope Of(BallotSaga saga, Envelope cause) =>
-        envelopes.CausedBy(
-            cause with
-            {
-                TransactionId = saga.TransactionId,
-                Tenant = saga.Tenant,
-                HopsLeft = saga.Hops,
-                RunId = saga.RunId,
-                StepId = null,
-                Attempt = null,
-                TraceParent = cause.TraceParent ?? saga.TraceParent,
-            }
-        );
+        envelopes
+            .CausedBy(
+                cause with
+                {
+                    TransactionId = saga.TransactionId,
+                    Tenant = saga.Tenant,
+                    HopsLeft = saga.Hops,
+                    RunId = saga.RunId,
+                    StepId = null,
+                    Attempt = null,
+                }
+            )
+            .InTraceOf(saga.TraceParent);
 
     private static IBallotMessage Fitting(IBallotMessage message) =>
         message is BallotDecided decided

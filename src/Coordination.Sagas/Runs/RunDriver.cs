@@ -56,6 +56,7 @@ public sealed class RunDriver
     {
         var (submission, delivery) = (context.Message, RunDelivery.Of(context));
         var (work, cause, team, _) = delivery;
+        using var span = SagaSpan.Start(Wire.RunsEndpoint, submission, cause, own: null, ("coordination.run_id", submission.RunId));
         var verdict = await admission.CheckAsync(submission, delivery);
         context.Saga.IsNothing = verdict is not SubmissionVerdict.Start;
         switch (verdict)
@@ -72,6 +73,7 @@ public sealed class RunDriver
                 mail.Later(work, cause, team, submission, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
+                span?.SetError(problems[0].Code);
                 await RejectAsync(submission.RunId, submission.Parent, problems, delivery);
                 break;
         }
@@ -142,6 +144,7 @@ public sealed class RunDriver
         if (team is not null && Watchers.Refusal(team, before, saga.WatchedBy, message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
 
+        using var span = SagaSpan.Start(Wire.RunsEndpoint, message, cause, saga.TraceParent, ("coordination.run_id", message.RunId));
         var (decision, known) = await DecideAsync(
             facts => RunRules.Decide(before, message, facts),
             await FactsAsync(message, before, saga, delivery),
@@ -157,8 +160,18 @@ public sealed class RunDriver
                 store.Refused(work, saga.CorrelationId, cause, team, RunMail.Conflict(decision));
         }
         await writer.WriteAsync(decision, before, known.Called, saga, delivery);
+        if (span is { IsAllDataRequested: true } && decision.Next.IsTerminal && !before.IsTerminal)
+            TraceEnd(span, decision.Next);
         if (TellsCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
             mail.NotifyParent(work, saga, cause, parent.RunId);
+    }
+
+    private static void TraceEnd(Activity span, RunState run)
+    {
+        var status = RunJson.NameOf(run.Status);
+        span.SetTag("coordination.run.status", status);
+        if (run.Status is RunStatus.Failed or RunStatus.Expired)
+            span.SetError(run.Reason ?? status);
     }
 
     /// <summary>Decides, loads what the decision turns out to depend on, and decides again from the same state until nothing new is learned.</summary>

@@ -357,16 +357,17 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
 
     /// <summary>Creates an envelope that is caused by the current message, with the transaction id, tenant and hops of the run's submission.</summary>
     private Envelope Of(RunSaga saga, Envelope cause) =>
-        envelopes.CausedBy(
-            cause with
-            {
-                TransactionId = saga.TransactionId,
-                Tenant = saga.Tenant,
-                HopsLeft = saga.Hops,
-                RunId = saga.CorrelationId,
-                StepId = null,
-                Attempt = null,
-                TraceParent = cause.TraceParent ?? saga.TraceParent,
-            }
-        );
+        envelopes
+            .CausedBy(
+                cause with
+                {
+                    TransactionId = saga.TransactionId,
+                    Tenant = saga.Tenant,
+                    HopsLeft = saga.Hops,
+                    RunId = saga.CorrelationId,
+                    StepId = null,
+                    Attempt = null,
+                }
+            )
+            .InTraceOf(saga.TraceParent);
 }

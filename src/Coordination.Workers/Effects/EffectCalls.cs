@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using Coordination.Contracts;
 using Coordination.Persistence;
@@ -53,9 +54,11 @@ internal sealed class EffectCalls(
         var planned = new PlannedCall(intent, ledger.Find(intent.Key)) { Guard = await backends.FindAsync(intent, cancellationToken) };
         var held = new Stack<Action<CallEnd>>();
         var isMade = false;
+        Activity? span = null;
         try
         {
             isMade = await AdmitAsync(planned, held, cancellationToken) && await IntendAsync(planned);
+            span = isMade ? CallSpan.Start(planned, settings) : null;
             return isMade ? await CallAsync(planned, call, notes, cancellationToken) : null;
         }
         finally
@@ -64,6 +67,8 @@ internal sealed class EffectCalls(
             {
                 settle(new CallEnd(isMade, planned.Outcome));
             }
+
+            CallSpan.End(span, planned, settings);
         }
     }
 

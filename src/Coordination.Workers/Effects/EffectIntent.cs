@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Contracts;
@@ -102,6 +103,12 @@ internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputT
     private const int UsualOutput = 500;
 
     public CallRoute Route { get; init; } = new(0, null, null, HasFallback: false, null);
+
+    /// <summary>Whether the client makes its own GenAI span for the call.</summary>
+    public bool IsInstrumented { get; init; }
+
+    /// <summary>Adds the request and the response to the call's span. The flag includes the messages.</summary>
+    public Action<Activity, bool>? Describe { get; init; }
 
     /// <summary>The estimate for a limit on tokens per minute.</summary>
     public long LikelyTokens => PromptBytes() / 4 + Math.Clamp(MaxOutputTokens ?? UsualOutput, 0, UsualOutput);

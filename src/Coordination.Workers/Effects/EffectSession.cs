@@ -215,6 +215,7 @@ internal sealed class EffectSession
                     if (found)
                     {
                         settings.Logger.EffectReplayed(intent.Tool.Id, intent.ScopeText);
+                        CallSpan.Replayed(intent, settings);
                     }
 
                     Failures.Rely(known!);

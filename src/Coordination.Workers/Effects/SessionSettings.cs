@@ -42,6 +42,9 @@ internal sealed record SessionSettings
     /// <summary>Whether the journal stores prompts.</summary>
     public bool KeepPrompts { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.TraceContent"/>
+    public bool TraceContent { get; init; }
+
     /// <summary>Tokens the run may spend; null without a limit.</summary>
     public long? TokenBudget { get; init; }
     public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }

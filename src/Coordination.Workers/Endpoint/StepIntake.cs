@@ -189,6 +189,7 @@ internal sealed class StepIntake(
         using var scope = logger.BeginStep(step, agent.Type);
         metrics.Started(agent.Type);
         var outcome = "lost";
+        object? sent = null;
         try
         {
             var ended = await executor.ExecuteAsync(
@@ -210,11 +211,11 @@ internal sealed class StepIntake(
             reply = reply.After(time.GetElapsedTime(started));
             await StoreAsync(work, step.RunId, reply, cancellationToken);
             work.Send(answers.Of(step, envelope, ref reply, agent));
-            outcome = reply.Outcome;
+            (outcome, sent) = (reply.Outcome, reply.Message);
         }
         finally
         {
-            activity?.SetTag("coordination.outcome", outcome);
+            activity?.SetOutcome(outcome, sent);
             metrics.Ended(agent.Type, outcome, time.GetElapsedTime(started));
         }
     }

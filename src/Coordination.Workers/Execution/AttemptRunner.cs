@@ -63,6 +63,7 @@ internal sealed class AttemptRunner(
         var started = time.GetTimestamp();
         var outcome = "lost";
         Task agentEnds = Task.CompletedTask;
+        AttemptOutcome? ended = null;
         using var activity = StepTrace.Start(agent.Type, command, attempt.Claim.Envelope);
         using var scope = logger.BeginStep(command, agent.Type);
         metrics.Started(agent.Type);
@@ -71,7 +72,7 @@ internal sealed class AttemptRunner(
             logger.AttemptStarted(agent.Type, command.StepId, command.RunId, command.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
             var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);
-            (var ended, agentEnds) = await ExecuteAsync(attempt, progress);
+            (ended, agentEnds) = await ExecuteAsync(attempt, progress);
             Failpoint.Hit(Failpoints.EffectDone);
             await progress.CloseAsync();
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
@@ -87,7 +88,7 @@ internal sealed class AttemptRunner(
             attempt.Dispose();
             LeaveSuspects(attempt.Claim);
             metrics.Ended(agent.Type, outcome, time.GetElapsedTime(started));
-            activity?.SetTag("coordination.outcome", outcome);
+            activity?.SetOutcome(outcome, (ended as AttemptOutcome.Reply)?.Answer.Message);
             logger.AttemptEnded(
                 agent.Type,
                 command.StepId,

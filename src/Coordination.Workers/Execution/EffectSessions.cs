@@ -54,6 +54,7 @@ internal sealed class EffectSessions(
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
                 TokenBudget = claim.Envelope.Budget?.Tokens,
                 Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
+                TraceContent = attempt.Agent.Options.TraceContent,
                 Gates = [budget],
                 Spending = budget,
                 Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -18,6 +19,12 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
                 200
             );
 
+    /// <summary>The provider's address, if the client names it.</summary>
+    public Uri? Server { get; init; }
+
+    /// <summary>Whether the client has <c>UseOpenTelemetry</c>, and its spans are collected.</summary>
+    public bool IsInstrumented { get; init; }
+
     /// <summary>Names the model for people.</summary>
     public string Name => (To.Model ?? "an unnamed model") + (Backend is null ? "" : $" at '{Backend}'");
 
@@ -35,7 +42,12 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
                         var (known, marked) = (model.GetService<ChatClientMetadata>(), model.GetService<BackendChatClient>());
                         var name = index == 0 ? options?.ModelId ?? known?.DefaultModelId : known?.DefaultModelId ?? options?.ModelId;
                         var to = ModelAddress.Of(name, known?.ProviderName, known?.ProviderUri);
-                        return new ModelRoute(index, to, marked?.Backend, (index == 0 ? price : null) ?? marked?.Price);
+                        return new ModelRoute(index, to, marked?.Backend, (index == 0 ? price : null) ?? marked?.Price)
+                        {
+                            Server = known?.ProviderUri is { IsAbsoluteUri: true } server ? server : null,
+                            IsInstrumented =
+                                (model.GetService<ActivitySource>() ?? client.GetService<ActivitySource>())?.HasListeners() is true,
+                        };
                     }
                 ),
         ];

@@ -96,6 +96,8 @@ internal sealed class ModelTries(
     )
     {
         var to = route.To;
+        var sent = routes.Count == 1 ? prompt : session.Conversations.For(to, route.Index == 0, prompt);
+        ChatResponse? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
             Cancellation = cancellationToken,
@@ -106,10 +108,10 @@ internal sealed class ModelTries(
                 {
                     Named = [.. routes.Select(one => one.Backend).OfType<string>()],
                 },
+                IsInstrumented = route.IsInstrumented,
+                Describe = (span, withContent) => ChatSpan.Describe(span, route, sent, options, fresh, withContent),
             },
         };
-        var sent = routes.Count == 1 ? prompt : session.Conversations.For(to, route.Index == 0, prompt);
-        ChatResponse? fresh = null;
         var answer = await session.PerformAsync(
             intent,
             async (_, token) => RecordedResponse.Write(fresh = await inner.GetResponseAsync(sent, options, token)),

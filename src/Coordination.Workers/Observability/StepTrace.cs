@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
@@ -8,36 +9,75 @@ namespace Coordination.Workers;
 /// <summary>Creates one span per attempt, in the trace of its command, even if another process resumes it.</summary>
 internal static class StepTrace
 {
-    private static readonly ActivitySource Source = new(PersistenceMetrics.Name);
+    private const string AttemptCost = "coordination.attempt.cost_usd";
+
+    private static readonly Lock Costs = new();
 
     public static Activity? Start(string agentType, StepCommand command, Envelope envelope)
     {
-        var parent = ActivityContext.TryParse(envelope.TraceParent, envelope.TraceState, isRemote: true, out var sender) ? sender : default;
-        if (command is VoteCommand vote)
+        if (!Spans.Source.HasListeners())
         {
-            return Source.StartActivity(
-                $"vote {agentType}",
-                ActivityKind.Consumer,
-                parent,
-                [
-                    new("coordination.ballot_id", command.RunId),
-                    new("coordination.round", vote.Round),
-                    new("coordination.agent_type", agentType),
-                ]
-            );
+            return null;
         }
 
-        return Source.StartActivity(
-            command.Compensating ? $"compensate {agentType}" : $"step {agentType}",
-            ActivityKind.Consumer,
-            parent,
+        var operation =
+            command is VoteCommand ? "vote"
+            : command.Compensating ? "compensate"
+            : "step";
+        KeyValuePair<string, object?>[] tags = command is VoteCommand vote
+            ?
+            [
+                new("coordination.ballot_id", command.RunId),
+                new("coordination.round", vote.Round),
+                new("coordination.agent_type", agentType),
+            ]
+            :
             [
                 new("coordination.run_id", command.RunId),
                 new("coordination.step_id", command.StepId),
                 new("coordination.attempt", command.Attempt),
                 new("coordination.agent_type", agentType),
-            ]
-        );
+            ];
+        var parent = Spans.ContextOf(envelope.TraceParent, envelope.TraceState);
+        var span = Spans.Source.StartActivity($"{operation} {agentType}", ActivityKind.Consumer, parent, tags);
+        if (span is { IsAllDataRequested: true })
+        {
+            span.SetMessaging(Spans.OwnSystem, operation, "process", Wire.AgentEndpoint(agentType), envelope.MessageId);
+            span.SetAgent(agentType, command).SetTag("gen_ai.operation.name", "invoke_agent");
+        }
+
+        return span;
+    }
+
+    /// <summary>Adds how the attempt ended. Neither a cancellation nor a suspension is an error.</summary>
+    public static void SetOutcome(this Activity span, string outcome, object? reply)
+    {
+        span.SetTag("coordination.outcome", outcome);
+        if (outcome is FailureClass.Transient or FailureClass.Permanent or FailureClass.Timeout or "fenced" or "lost")
+        {
+            var failure = reply as StepFailed;
+            span.SetTag("coordination.incident_id", failure?.IncidentId).SetError(failure?.Reason ?? outcome);
+        }
+    }
+
+    /// <summary>Names the agent and its conversation, which lasts for all attempts of a step.</summary>
+    public static Activity SetAgent(this Activity span, string agentType, StepCommand command) =>
+        span.SetTag("gen_ai.agent.name", agentType).SetTag("gen_ai.conversation.id", $"{command.RunId}/{command.StepId}");
+
+    /// <summary>Adds a call's cost to its span and to its attempt's total, because a tail sampler cannot add up spans.</summary>
+    public static void AddCost(Activity call, double usd)
+    {
+        call.SetTag("coordination.cost_usd", usd);
+        var attempt = call.Parent;
+        while (attempt is not null && (attempt.Source != Spans.Source || attempt.Kind != ActivityKind.Consumer))
+        {
+            attempt = attempt.Parent;
+        }
+
+        lock (Costs)
+        {
+            attempt?.SetTag(AttemptCost, usd + (attempt.GetTagItem(AttemptCost) as double? ?? 0));
+        }
     }
 
     /// <summary>Adds the run, step and attempt to every log line of the agent.</summary>

@@ -52,6 +52,12 @@ public sealed class AgentOptions
     public bool KeepPrompts { get; set; }
 
     /// <summary>
+    /// Adds prompts, model responses, and tools' arguments and results to the agent's spans, where every user of the trace viewer can read them. Off by
+    /// default. It never applies to votes.
+    /// </summary>
+    public bool TraceContent { get; set; }
+
+    /// <summary>
     /// Checks the data annotations of every object inside a step's input, and refuses null in collections that do not declare it. Off: only the
     /// annotations of the input's own members are checked.
     /// </summary>

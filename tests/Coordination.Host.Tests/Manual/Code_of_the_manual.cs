@@ -9,6 +9,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry.Metrics;
+using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
 // The manual's own words: it does not seal a class to show what it does.
@@ -176,7 +177,8 @@ internal static class Code_of_the_manual
         public static void Measure(HostApplicationBuilder builder) =>
             builder
                 .Services.AddOpenTelemetry()
-                .WithTracing(tracing => tracing.AddSource("Coordination", "MassTransit").AddOtlpExporter())
+                .ConfigureResource(resource => resource.AddService("refunds"))
+                .WithTracing(tracing => tracing.AddSource("Coordination").AddOtlpExporter())
                 .WithMetrics(metrics => metrics.AddMeter("Coordination").AddOtlpExporter());
     }
 

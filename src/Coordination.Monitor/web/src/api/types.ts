@@ -36,6 +36,7 @@ export interface Me {
   /** False where the monitor was mapped over an embedded database. */ hasBroker: boolean
   /** Whose work the person sees; null or absent: everybody's. */ tenants?: string[] | null
   /** What agents may do in another's name; null or absent where each team is kept to its own. */ openDoor?: string | null
+  /** The trace viewer's URL, with the placeholder `{traceId}`. */ traceUrl?: string | null
 }
 
 // GET /overview

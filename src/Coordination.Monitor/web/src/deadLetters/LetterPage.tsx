@@ -5,12 +5,13 @@ import type { LetterDetail } from '../api/types'
 import { ActionButton, useRoleWhy } from '../operations/ActionButton'
 import { Button } from '../ui/Button'
 import { Chip, Tag } from '../ui/Chip'
-import { CopyButton, Id } from '../ui/Copy'
+import { Id } from '../ui/Copy'
 import { bytes } from '../ui/format'
 import { letterMark } from '../ui/marks'
 import { Facts, Page, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { Ago, When } from '../ui/Time'
+import { TraceId } from '../ui/TraceId'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
 import { EditDialog } from './EditDialog'
@@ -49,13 +50,7 @@ const Body = ({ detail }: { detail: LetterDetail }) => {
               <Untrusted text={detail.contract} />
             </code>,
           ],
-          detail.traceId !== null && [
-            'Trace',
-            <span className="row" style={{ gap: 2 }}>
-              <code>{detail.traceId.slice(0, 8)}…</code>
-              <CopyButton text={detail.traceId} what="trace id" />
-            </span>,
-          ],
+          detail.traceId !== null && ['Trace', <TraceId id={detail.traceId} />],
           letter.settledBecause !== null && [
             'Resolved',
             <>

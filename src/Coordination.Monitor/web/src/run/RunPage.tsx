@@ -12,7 +12,7 @@ import { StopButton } from '../stops/StopButton'
 import { Chip, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { chunk } from '../ui/chunk'
-import { CopyButton, Id } from '../ui/Copy'
+import { Id } from '../ui/Copy'
 import { compact, count } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Linked } from '../ui/Linked'
@@ -22,6 +22,7 @@ import { revealedText } from '../ui/revealed'
 import { costFacts } from '../ui/runCost'
 import { When } from '../ui/Time'
 import { ReplayExport } from './ReplayExport'
+import { TraceId } from '../ui/TraceId'
 import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Loading, View } from '../ui/View'
@@ -237,13 +238,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
             !!detail.fairnessKey && ['Fairness key', <Untrusted text={detail.fairnessKey} line />],
             !!detail.locks?.length && ['Locks', <Untrusted text={detail.locks.join(', ')} line />],
             detail.joinedRunId !== null && ['Joined', <Link href={`/runs/${detail.joinedRunId}`}>another run</Link>],
-            detail.traceId !== null && [
-              'Trace',
-              <span className="row" style={{ gap: 2 }}>
-                <code>{detail.traceId.slice(0, 8)}…</code>
-                <CopyButton text={detail.traceId} what="trace id" />
-              </span>,
-            ],
+            detail.traceId !== null && ['Trace', <TraceId id={detail.traceId} />],
             detail.compensated.length > 0 && ['Compensated', <Untrusted text={detail.compensated.join(', ')} line />],
           ]}
         />
