@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Coordination.Persistence;
+using Coordination.Workers;
 using Microsoft.Extensions.Options;
 using Npgsql;
 
@@ -22,6 +23,10 @@ internal sealed class Reads : IQueries, IAsyncDisposable
     }
 
     public SqlDialect Dialect => units.Dialect;
+
+    /// <summary>Reads values that are stored externally.</summary>
+    public BodyReader Bodies =>
+        field ??= new(Dialect, (statement, cancellationToken) => QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken));
 
     public bool IsPostgres => own is not null;
 

@@ -73,8 +73,7 @@ public sealed class RunDriver
                 mail.Later(work, cause, team, submission, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
-                span?.SetError(problems[0].Code);
-                await RejectAsync(submission.RunId, submission.Parent, problems, delivery);
+                await RejectAsync(submission.RunId, submission.Parent, problems, delivery, span);
                 break;
         }
     }
@@ -83,11 +82,12 @@ public sealed class RunDriver
     internal async Task StartAgainAsync(BehaviorContext<RunSaga, SubmitRerun> context)
     {
         var (request, delivery) = (context.Message, RunDelivery.Of(context));
+        using var span = SagaSpan.Start(Wire.RunsEndpoint, request, delivery.Cause, own: null, ("coordination.run_id", request.RunId));
         context.Saga.IsNothing = true;
         var (rerun, submitter, faults) = await store.Reruns.CheckAsync(request, delivery);
         if (rerun is null)
         {
-            await RejectAsync(request.RunId, parent: null, faults, delivery);
+            await RejectAsync(request.RunId, parent: null, faults, delivery, span);
             return;
         }
         // An operator's rerun belongs to the team that submitted the source, and has that team's rights.
@@ -110,20 +110,21 @@ public sealed class RunDriver
                     Path = "sourceRunId",
                     Message = $"Run {running} has the same requester and business scope, and has not ended. Wait for it, or cancel it.",
                 };
-                await RejectAsync(request.RunId, parent: null, [conflict], delivery);
+                await RejectAsync(request.RunId, parent: null, [conflict], delivery, span);
                 break;
             case SubmissionVerdict.Defer(var delay):
                 mail.Later(delivery.Work, delivery.Cause, delivery.Team, request, delay);
                 break;
             case SubmissionVerdict.Reject(var problems):
-                await RejectAsync(request.RunId, parent: null, problems, delivery);
+                await RejectAsync(request.RunId, parent: null, problems, delivery, span);
                 break;
         }
     }
 
-    private async ValueTask RejectAsync(Guid runId, RunParent? parent, List<Problem> problems, RunDelivery delivery)
+    private async ValueTask RejectAsync(Guid runId, RunParent? parent, List<Problem> problems, RunDelivery delivery, Activity? span)
     {
         var (work, cause, team, _) = delivery;
+        span?.SetError(problems[0].Code);
         store.Refused(work, runId, cause, team, problems);
         mail.Refused(work, cause, runId, problems);
         await writer.NotifyEndAsync(runId, parent, delivery);

@@ -12,10 +12,7 @@ internal sealed class ComparisonReads(Reads reads, RunPageReads page)
     private const int MaxListed = 2_000;
 
     private readonly RunValueReads values = new(reads);
-    private readonly BodyReader bodies = new(
-        reads.Dialect,
-        (statement, cancellationToken) => reads.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
-    );
+    private readonly BodyReader bodies = reads.Bodies;
 
     /// <param name="a">The first run.</param>
     /// <param name="b">The second run.</param>

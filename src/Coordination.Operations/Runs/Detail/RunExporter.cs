@@ -16,10 +16,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
     private readonly SqlDialect sql = reads.Dialect;
     private readonly JournalReader journal = new(units);
-    private readonly BodyReader bodies = new(
-        reads.Dialect,
-        (statement, cancellationToken) => reads.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
-    );
+    private readonly BodyReader bodies = reads.Bodies;
 
     /// <param name="runId">The run.</param>
     /// <param name="stepId">The only step to export; null for all.</param>

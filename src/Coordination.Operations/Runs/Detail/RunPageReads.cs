@@ -13,10 +13,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     private const int MostBodies = 100;
     private readonly SqlDialect sql = reads.Dialect;
     private readonly ProjectionReads sources = new(reads, reads.IsPostgres);
-    private readonly BodyReader bodies = new(
-        reads.Dialect,
-        (statement, cancellationToken) => reads.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
-    );
+    private readonly BodyReader bodies = reads.Bodies;
 
     public MarkReads Marks { get; } = new(reads);
 

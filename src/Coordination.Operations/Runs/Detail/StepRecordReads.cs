@@ -12,12 +12,6 @@ internal sealed class StepRecordReads(Reads reads)
 
     private readonly SqlDialect sql = reads.Dialect;
 
-    public BodyReader Bodies { get; } =
-        new(
-            reads.Dialect,
-            (statement, cancellationToken) => reads.QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
-        );
-
     /// <summary>Returns the first records, and whether there are more. A result that is stored externally stays a reference.</summary>
     public async Task<(IReadOnlyList<JournalRecord> Records, bool More)> FirstAsync(
         RunFile file,
@@ -63,7 +57,7 @@ internal sealed class StepRecordReads(Reads reads)
             if (record.Elsewhere is not { Bytes: >= 0 } body || body.Bytes > room || ++loads > MaxLoads)
                 continue;
             room -= body.Bytes;
-            if (await Bodies.FindAsync(record.RunId, body, cancellationToken) is { } result)
+            if (await reads.Bodies.FindAsync(record.RunId, body, cancellationToken) is { } result)
                 whole[index] = record with { Result = result, Elsewhere = null };
         }
         return whole;
@@ -72,10 +66,7 @@ internal sealed class StepRecordReads(Reads reads)
     private JournalRecord Read(DbDataReader row, Guid runId, string step)
     {
         var result = row.IsDBNull(20) ? null : row.GetFieldValue<byte[]>(20);
-        var elsewhere =
-            result.AsSpan().StartsWith("{\"coordination:body\":"u8) && UntrustedJson.Parse(result) is { } json
-                ? BodyReference.Of(json)
-                : null;
+        var elsewhere = BodyReference.InResult(result);
         return new JournalRecord
         {
             RunId = runId,

@@ -107,7 +107,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         var bytes = BodyReference.WholeSizeOf(body);
         try
         {
-            body = bytes <= MaxPayloadBytes ? await journal.Bodies.WholeAsync(runId, body, payload.Kind, cancellationToken) : body;
+            body = bytes <= MaxPayloadBytes ? await reads.Bodies.WholeAsync(runId, body, payload.Kind, cancellationToken) : body;
             return payload with { Body = body, Bytes = (int)Math.Min(bytes, int.MaxValue) };
         }
         catch (BodyFault)
