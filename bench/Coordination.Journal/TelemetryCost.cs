@@ -40,7 +40,9 @@ internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
         using var logs = new LogSwitch();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(logs);
-        builder.Services.AddCoordination(backbone => backbone.UseRabbitMq(rabbit.Amqp.ToString()).UsePostgres(database).AddRuns(host => host.AgentTypes.Add("model")));
+        builder.Services.AddCoordination(backbone =>
+            backbone.UseRabbitMq(rabbit.Amqp.ToString()).UsePostgres(database).AddRuns(host => host.AgentTypes.Add("model"))
+        );
         builder.Services.AddAgent<ModelAgent>("model", agent => agent.Concurrency = InFlight);
         using var host = builder.Build();
         await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
@@ -120,7 +122,10 @@ internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
         builder.Configuration["OTEL_BSP_SCHEDULE_DELAY"] = builder.Configuration["OTEL_BLRP_SCHEDULE_DELAY"] = "1000";
         builder.AddCoordinationTelemetry();
         // What `coordination host` exports in addition.
-        builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing.AddSource("MassTransit", "Npgsql")).WithMetrics(metrics => metrics.AddMeter("MassTransit", "Npgsql"));
+        builder
+            .Services.AddOpenTelemetry()
+            .WithTracing(tracing => tracing.AddSource("MassTransit", "Npgsql"))
+            .WithMetrics(metrics => metrics.AddMeter("MassTransit", "Npgsql"));
         var exporters = builder.Build();
         await exporters.StartAsync();
         logs.Target = exporters.Services.GetRequiredService<ILoggerFactory>();

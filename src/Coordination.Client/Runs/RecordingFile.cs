@@ -92,7 +92,10 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
             var where = (error as JsonException)?.Path is { Length: > 0 } path ? $"run{path[1..]}" : "run";
-            throw new InvalidDataException($"is damaged: a member is missing or has the wrong type at {where}. Export the run again.", error);
+            throw new InvalidDataException(
+                $"is damaged: a member is missing or has the wrong type at {where}. Export the run again.",
+                error
+            );
         }
     }
 

@@ -16,7 +16,10 @@ internal static class ExportCommand
         var id = RunsCommand.RunId();
         var to = new Option<string?>("--to") { Description = "The file to write. Default: replay-RUN.json.", HelpName = "FILE" };
         var step = new Option<string?>("--step") { Description = "Export only this step.", HelpName = "STEP" };
-        var command = new Command("export", "Write a run's inputs, model answers and tool results to a file, to replay its steps in a unit test.")
+        var command = new Command(
+            "export",
+            "Write a run's inputs, model answers and tool results to a file, to replay its steps in a unit test."
+        )
         {
             id,
             to,
@@ -43,7 +46,9 @@ internal static class ExportCommand
                     _ =>
                     {
                         invocation.Output.Line($"Wrote {file}. It contains the run's inputs, outputs and model answers.");
-                        invocation.Output.Line($"Steps to replay with TestAgentContext.FromExport: {string.Join(", ", replayable.DefaultIfEmpty("none"))}");
+                        invocation.Output.Line(
+                            $"Steps to replay with TestAgentContext.FromExport: {string.Join(", ", replayable.DefaultIfEmpty("none"))}"
+                        );
                         foreach (var one in run.Steps.Where(one => one.Unavailable is not null))
                             invocation.Output.Line($"Step {one.Id} cannot be replayed: {one.Unavailable}.");
                     }

@@ -26,7 +26,10 @@ internal sealed class Reads : IQueries, IAsyncDisposable
 
     /// <summary>Reads values that are stored externally.</summary>
     public BodyReader Bodies =>
-        field ??= new(Dialect, (statement, cancellationToken) => QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken));
+        field ??= new(
+            Dialect,
+            (statement, cancellationToken) => QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
+        );
 
     public bool IsPostgres => own is not null;
 

@@ -127,7 +127,11 @@ internal sealed partial class RunTurn
 
     private LockHold Grant(string? stepId, LockHold request, long? holdMs, string? records = null)
     {
-        Record(HistoryEvents.LockGranted, stepId, data: [("locks", Listed(request)), ("lockWaitMs", Since(request.AskedAt)), (RecordVersions.Member, records)]);
+        Record(
+            HistoryEvents.LockGranted,
+            stepId,
+            data: [("locks", Listed(request)), ("lockWaitMs", Since(request.AskedAt)), (RecordVersions.Member, records)]
+        );
         return request with
         {
             GrantedAt = context.Now,

@@ -46,7 +46,8 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
     private async Task RecordAsync(PlannedCall call, JournalRecord outcome, TimeSpan took)
     {
         // A read writes no intent, so its outcome is the only record that can keep its arguments.
-        var args = settings.KeepPrompts && call.Intent is { IsAnnounced: false, Args: { Length: <= EffectCalls.MostArgs } read } ? read : null;
+        var args =
+            settings.KeepPrompts && call.Intent is { IsAnnounced: false, Args: { Length: <= EffectCalls.MostArgs } read } ? read : null;
         outcome = outcome with { DurationMs = (long)took.TotalMilliseconds, Args = args };
         await ledger.SettleAsync(call.Intent, outcome);
         call.Outcome = outcome;

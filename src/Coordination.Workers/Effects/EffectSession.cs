@@ -33,7 +33,10 @@ internal sealed class EffectSession
         Kept = new Checkpoints(journal, Suspension);
         QuestionIds = new QuestionIds(journal);
         ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Fallbacks, Failures);
-        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"])) { IsOffline = settings.Offline is not null };
+        ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]))
+        {
+            IsOffline = settings.Offline is not null,
+        };
         calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);

@@ -28,14 +28,24 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         if (alike.Count == 0)
         {
             return unused is [var next, ..]
-                ? new(tool, $"call {next.Number} was {next.State.Tool}, and the agent now calls {tool}.", Shown(next, prompts), Shown(intent))
+                ? new(
+                    tool,
+                    $"call {next.Number} was {next.State.Tool}, and the agent now calls {tool}.",
+                    Shown(next, prompts),
+                    Shown(intent)
+                )
                 : new(tool, $"the agent calls {tool} after the last recorded call.", Nothing, Shown(intent)) { Hint = ending };
         }
 
         if (alike.Find(one => one.Call.State.ArgsHash == intent.ArgsHash).Call is { IsModelCall: true } same)
         {
             var (before, now) = (ModelAddress.In(same.Args)?.Model, intent.Model?.Name);
-            return Between(tool, $"call {same.Number} asks another model", new JsonObject { ["model"] = before }, new JsonObject { ["model"] = now });
+            return Between(
+                tool,
+                $"call {same.Number} asks another model",
+                new JsonObject { ["model"] = before },
+                new JsonObject { ["model"] = now }
+            );
         }
 
         var (closest, recorded) = alike.MaxBy(one => EqualMessages(one.Value, actual));
@@ -43,11 +53,17 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         var skipped = unused[0] == closest ? null : $"The agent has not requested call {unused[0].Number}, {unused[0].State.Tool}, either.";
         if (recorded is null)
         {
-            var why = closest.IsModelCall ? prompts.Find(closest.State.Key).Explanation : closest.HasIntent ? "The arguments exceeded 64 KB." : KeepHint;
+            var why =
+                closest.IsModelCall ? prompts.Find(closest.State.Key).Explanation
+                : closest.HasIntent ? "The arguments exceeded 64 KB."
+                : KeepHint;
             return new(tool, $"{what}.", "(not kept)", Shown(intent)) { Hint = $"{why} {skipped}".TrimEnd() };
         }
 
-        return Between(tool, what, recorded, actual) with { Hint = skipped };
+        return Between(tool, what, recorded, actual) with
+        {
+            Hint = skipped,
+        };
     }
 
     public static Divergence OfSkipped(RecordedCall call, KeptPrompts prompts) =>
@@ -65,7 +81,7 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
     }
 
     public static string Excerpt(string text, int from = 0) =>
-        (from > 0 ? "…" : "") + (text.Length - from > MaxShown ? text.Substring(from, MaxShown) + "…" : text[from..]);
+        (from > 0 ? "…" : "") + (text.Length - from > MaxShown ? text[from..(from + MaxShown)] + "…" : text[from..]);
 
     private static (string Path, string Recorded, string Actual)? First(string path, JsonNode? recorded, JsonNode? actual)
     {
@@ -76,7 +92,9 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         {
             (JsonObject left, JsonObject right) => left.Select(member => member.Key)
                 .Union(right.Select(member => member.Key))
-                .Select(name => Member($"{path}.{name}", left.ContainsKey(name), right.ContainsKey(name), () => left[name], () => right[name]))
+                .Select(name =>
+                    Member($"{path}.{name}", left.ContainsKey(name), right.ContainsKey(name), () => left[name], () => right[name])
+                )
                 .FirstOrDefault(found => found is not null),
             (JsonArray left, JsonArray right) => Enumerable
                 .Range(0, Math.Max(left.Count, right.Count))
@@ -100,7 +118,7 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
         : prompts.Find(call.State.Key) is { Gap: PromptGap.None } kept ? NodeOf(kept)
         : null;
 
-    private static JsonNode? NodeOf(KeptPrompt prompt) => NodeOf(prompt.ToJson()) is JsonObject whole ? PromptHash.AsHashed(whole) : null;
+    private static JsonObject? NodeOf(KeptPrompt prompt) => NodeOf(prompt.ToJson()) is JsonObject whole ? PromptHash.AsHashed(whole) : null;
 
     private static JsonNode? NodeOf(JsonElement? json) =>
         json is { } value ? JsonNode.Parse(value.GetRawText(), documentOptions: new JsonDocumentOptions { MaxDepth = 100 }) : null;
@@ -115,5 +133,6 @@ internal sealed record Divergence(string Call, string Summary, string Recorded, 
             ? $"{tool} with {messages.Count} message(s), the last: {Excerpt(Json(messages[^1]))}"
         : $"{tool} {Excerpt(Json(value))}";
 
-    private static string Json(JsonNode? value) => value is null ? "null" : Encoding.UTF8.GetString(PlainJson.Text(writer => value.WriteTo(writer)));
+    private static string Json(JsonNode? value) =>
+        value is null ? "null" : Encoding.UTF8.GetString(PlainJson.Text(writer => value.WriteTo(writer)));
 }

@@ -31,7 +31,11 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
     private string Ending =>
         (step.Failure is null ? $"The recorded step is {step.Status}." : $"The recorded step ended with {step.Failure}")
         + (journal.Count == 0 ? " Its journal is empty: it made no call, or retention has removed the journal." : "")
-        + (!SkipsEarlierAttempts && step.Attempt > 1 && HasCheckpoints ? " If its course depends on checkpoints, pass withCheckpoints: true." : "");
+        + (
+            !SkipsEarlierAttempts && step.Attempt > 1 && HasCheckpoints
+                ? " If its course depends on checkpoints, pass withCheckpoints: true."
+                : ""
+        );
 
     /// <summary>Whether the step saved checkpoints.</summary>
     public bool HasCheckpoints { get; init; }
@@ -62,7 +66,9 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
 
             throw known is { Code: { } code, Status: not (EffectStatus.Open or EffectStatus.Accepted) }
                 ? session().Failures.Of(intent, code, retryable: true, detail: known.Detail)
-                : Raise(new(intent.Tool.Id, $"the recording ends during {intent.Tool.Id}.", "(no outcome)", "(waits for it)") { Hint = Ending });
+                : Raise(
+                    new(intent.Tool.Id, $"the recording ends during {intent.Tool.Id}.", "(no outcome)", "(waits for it)") { Hint = Ending }
+                );
         }
     }
 
@@ -75,7 +81,9 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             {
                 var next = step.Children.FirstOrDefault(child => !started.Contains(child.Name));
                 var before = next is null ? Divergence.Nothing : $"child run '{next.Name}'";
-                throw Raise(new(name, "the agent starts a child run that the recording lacks.", before, $"child run '{name}'") { Hint = Ending });
+                throw Raise(
+                    new(name, "the agent starts a child run that the recording lacks.", before, $"child run '{name}'") { Hint = Ending }
+                );
             }
 
             started.Add(name);
@@ -89,7 +97,10 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
     /// <summary>Checks the question that has suspended the replay. Only a question that was still open in the recording is no difference.</summary>
     public void Asked(InputRequiredException question)
     {
-        if (!Suspension.IsDoubt(question) && !step.Questions.Any(one => one.Id == question.QuestionId && (one.Answer is null || step.Output is null)))
+        if (
+            !Suspension.IsDoubt(question)
+            && !step.Questions.Any(one => one.Id == question.QuestionId && (one.Answer is null || step.Output is null))
+        )
         {
             var asked = step.Questions.Count == 0 ? Divergence.Nothing : string.Join(", ", step.Questions.Select(one => $"'{one.Id}'"));
             var today = $"'{question.QuestionId}': {Divergence.Excerpt(question.Question)}";

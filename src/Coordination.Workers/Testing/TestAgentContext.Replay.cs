@@ -52,7 +52,10 @@ public sealed partial class TestAgentContext
         }
         catch (Exception error) when (error is JsonException or FormatException)
         {
-            throw new InvalidDataException($"The file '{path}' is damaged: a value of step '{stepId}' is not valid. {error.Message}", error);
+            throw new InvalidDataException(
+                $"The file '{path}' is damaged: a value of step '{stepId}' is not valid. {error.Message}",
+                error
+            );
         }
     }
 
@@ -110,9 +113,11 @@ public sealed partial class TestAgentContext
     {
         var all = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, TestDefinition)).ToList();
         var lastWriter = all is [.., var last] && last.Attempt == step.Attempt ? (last.Attempt, last.Epoch) : default;
-        var records = all.FindAll(record => !Checkpoints.IsAgents(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter));
-        var journal = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
-        var context = new TestAgentContext(journal)
+        var records = all.FindAll(record =>
+            !Checkpoints.IsAgents(record) || (withCheckpoints && (record.Attempt, record.Epoch) != lastWriter)
+        );
+        var recorded = new MemoryJournal(all is [var first, ..] ? new ClockFrom(first.At) : TimeProvider.System, records);
+        var context = new TestAgentContext(recorded)
         {
             RunId = run.RunId,
             StepId = step.Id,

@@ -88,7 +88,11 @@ public abstract class ExportContract(Recorder recorder)
             );
         var runs = recorder.Host.Runs;
         await WriteAsync("before");
-        var run = await runs.SubmitAsync(Plan.Named("all").Step("step", "agent", recorder.Define(Code, large)).Records("account"), null, Cancel);
+        var run = await runs.SubmitAsync(
+            Plan.Named("all").Step("step", "agent", recorder.Define(Code, large)).Records("account"),
+            null,
+            Cancel
+        );
         await Eventually.Until(async () => (await runs.GetQuestionsAsync(run, Cancel)).Count > 0, TimeSpan.FromMinutes(1), "the question");
         var waiting = await recorder.ExportAsync(run);
         await runs.AnswerAsync(run, "step", "amount", 17, "ada", Cancel);

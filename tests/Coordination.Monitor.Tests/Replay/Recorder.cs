@@ -64,7 +64,8 @@ public class Recorder : IAsyncLifetime
     public static async Task<string> ReplayAsync(string file, Func<Order, AgentContext, Task<string>> code, string step = "step") =>
         (await TestAgentContext.FromExport(file, step).ReplayAsync(new Inline(code), TestContext.Current.CancellationToken)).Text;
 
-    public static string RecordedText(string file, string step = "step") => TestAgentContext.FromExport(file, step).RecordedOutput<Said>().Text;
+    public static string RecordedText(string file, string step = "step") =>
+        TestAgentContext.FromExport(file, step).RecordedOutput<Said>().Text;
 
     /// <summary>Makes a call that fails the test if a replay reaches it.</summary>
     public static Task<T> NotInReplay<T>(AgentContext context, T result) =>
@@ -81,5 +82,6 @@ public class Recorder : IAsyncLifetime
 
 public sealed class RecorderOnServers : Recorder
 {
-    private protected override Task<MonitorHost> StartAsync(Action<HostSetting> set) => MonitorHost.OnServersAsync(CancellationToken.None, set);
+    private protected override Task<MonitorHost> StartAsync(Action<HostSetting> set) =>
+        MonitorHost.OnServersAsync(CancellationToken.None, set);
 }

@@ -26,7 +26,10 @@ public sealed class The_page_about_debugging(Recorder recorder) : IClassFixture<
 
         refund.ShouldBe(context.RecordedOutput<Refund>());
 
-        (context, var fixedAgent) = (TestAgentContext.FromExport(file, "support"), new SupportAgent(TestAgentContext.OfflineModel, bank, 100));
+        (context, var fixedAgent) = (
+            TestAgentContext.FromExport(file, "support"),
+            new SupportAgent(TestAgentContext.OfflineModel, bank, 100)
+        );
         var difference = await Should.ThrowAsync<ReplayDivergedException>(context.ReplayAsync(fixedAgent, cancellationToken));
 
         (difference.Call, difference.Path, difference.Actual).ShouldBe(("refund@1", "cents", "4990"));

@@ -9,12 +9,15 @@ namespace Coordination.Monitor.Tests.Replay;
 [Trait("req", "TRC-06")]
 public sealed class When_an_export_is_loaded(Recorder recorder) : IClassFixture<Recorder>
 {
-    private static Task<string> GreetAsync(Order order, AgentContext context) => context.Read("name", null, _ => NotInReplay(context, "Zoë"));
+    private static Task<string> GreetAsync(Order order, AgentContext context) =>
+        context.Read("name", null, _ => NotInReplay(context, "Zoë"));
 
     [Fact]
     public async Task A_file_that_an_editor_has_reformatted_replays_the_same()
     {
-        var indented = JsonNode.Parse(await TextAsync())!.ToJsonString(new JsonSerializerOptions { WriteIndented = true, NewLine = "\r\n" });
+        var indented = JsonNode
+            .Parse(await TextAsync())!
+            .ToJsonString(new JsonSerializerOptions { WriteIndented = true, NewLine = "\r\n" });
 
         foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode })
             (await ReplayAsync(recorder.Save([.. encoding.Preamble, .. encoding.GetBytes(indented)]), GreetAsync)).ShouldBe("Zoë");

@@ -73,7 +73,8 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     [Fact]
     public async Task A_call_that_is_added_replaced_or_left_out_is_named()
     {
-        static Task<string> MailAsync(AgentContext context) => context.Effect("mail", EffectClass.Keyed, null, (_, _) => NotInReplay(context, ""));
+        static Task<string> MailAsync(AgentContext context) =>
+            context.Effect("mail", EffectClass.Keyed, null, (_, _) => NotInReplay(context, ""));
         var file = await recorder.RecordAsync((_, context) => PayAsync(context, 5));
 
         var added = await DivergesAsync(file, async (_, context) => await PayAsync(context, 5) + await MailAsync(context));
@@ -91,7 +92,8 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     public async Task A_child_run_with_another_plan_is_a_difference()
     {
         var child = recorder.Define((_, _) => Task.FromResult("done"), "tea");
-        Code Calling(string text) => async (_, context) => (await context.CallAsync<Said>("c", "agent", child with { Text = text }, Cancel)).Text;
+        Code Calling(string text) =>
+            async (_, context) => (await context.CallAsync<Said>("c", "agent", child with { Text = text }, Cancel)).Text;
         var file = await recorder.RecordAsync(Calling("tea"));
 
         var difference = await DivergesAsync(file, Calling("coffee"));
@@ -126,10 +128,17 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     public async Task A_recorded_failure_is_thrown_again_and_a_fix_can_handle_it()
     {
         static Task<string> ChargeAsync(AgentContext context) =>
-            context.Effect<string>("charge", EffectClass.Keyed, null, (_, _) => throw new PermanentFailure(context is TestAgentContext ? "Called." : "Card expired."));
+            context.Effect<string>(
+                "charge",
+                EffectClass.Keyed,
+                null,
+                (_, _) => throw new PermanentFailure(context is TestAgentContext ? "Called." : "Card expired.")
+            );
         var file = await recorder.RecordAsync((_, context) => ChargeAsync(context));
 
-        (await Should.ThrowAsync<EffectFailure>(ReplayAsync(file, (_, context) => ChargeAsync(context)))).Message.ShouldContain("Card expired.");
+        (await Should.ThrowAsync<EffectFailure>(ReplayAsync(file, (_, context) => ChargeAsync(context)))).Message.ShouldContain(
+            "Card expired."
+        );
         var fixedOutput = await ReplayAsync(
             file,
             async (_, context) =>
@@ -154,7 +163,8 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
                 await context.Effect(
                     new EffectTool("batch", EffectClass.Idempotent) { Scope = ["i"] },
                     new { i },
-                    async (_, _) => await context.Read("row", new { i }, _ => NotInReplay(context, "")) + await AskAsync(context, "a", $"{i}")
+                    async (_, _) =>
+                        await context.Read("row", new { i }, _ => NotInReplay(context, "")) + await AskAsync(context, "a", $"{i}")
                 );
                 await context.KeepAsync("next", i + 1);
             }

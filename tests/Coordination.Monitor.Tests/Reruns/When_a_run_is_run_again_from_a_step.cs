@@ -110,6 +110,9 @@ public abstract class When_a_run_is_run_again_from_a_step
             .ShouldBe(["research False", "outline True"]);
         (await ann.ReadAsync($"runs/{rerunId}/timeline")).GetProperty("lanes")[0].GetProperty("status").GetString().ShouldBe("done");
         (await ann.ReadAsync($"runs/{rerunId}/steps/outline/contents")).GetRawText().ShouldContain("Costs first.");
+        var compared = await ann.ReadAsync($"runs/compare?a={runId}&b={rerunId}");
+        compared.GetProperty("first").GetProperty("stepId").GetString().ShouldBe("outline");
+        compared.GetProperty("steps")[0].GetProperty("same").GetBoolean().ShouldBeTrue();
     }
 
     [Fact]

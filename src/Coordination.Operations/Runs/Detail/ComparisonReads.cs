@@ -31,11 +31,13 @@ internal sealed class ComparisonReads(Reads reads, RunPageReads page)
         var json = new JsonComparer(valuesA.Generated, valuesB.Generated, ignored);
         var steps = new Dictionary<string, StepValueDifferences>(StringComparer.Ordinal);
         var (loadedBytes, listedSoFar) = (0L, 0);
-        foreach (var (id, left) in valuesA.Steps)
+        var reused = a.ReusedSteps.Concat(b.ReusedSteps).ToHashSet(StringComparer.Ordinal);
+        foreach (var (id, first) in valuesA.Steps)
         {
-            if (!valuesB.Steps.TryGetValue(id, out var right))
+            if (!valuesB.Steps.TryGetValue(id, out var second))
                 continue;
             cancellationToken.ThrowIfCancellationRequested();
+            var (left, right) = reused.Contains(id) ? (OnlyOutput(first), OnlyOutput(second)) : (first, second);
             var (pairs, isPartial) = (new List<ValuePair>(), !left.HasAllCalls || !right.HasAllCalls);
             foreach (var pair in ValueComparison.Pairs(left, right, json))
             {
@@ -81,6 +83,9 @@ internal sealed class ComparisonReads(Reads reads, RunPageReads page)
 
         async Task<JsonElement?> LoadAsync(RunFile file, JsonElement? value) =>
             value is { } stored ? await bodies.WholeAsync(file.Run.RunId, stored, "value", cancellationToken) : null;
+
+        static StepValues OnlyOutput(StepValues step) =>
+            new(null, step.Output, null, new StepActivity(step.Activity.RunId, step.Activity.StepId));
 
         static long SizeOf(JsonElement? value) => value is { } stored ? Math.Max(0, BodyReference.WholeSizeOf(stored)) : 0;
     }

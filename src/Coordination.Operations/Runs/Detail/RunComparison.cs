@@ -50,21 +50,26 @@ internal static class RunCompare
         var stepsA = Steps(fileA);
         var stepsB = Steps(fileB);
         var ids = fileA.Plan.Concat(fileB.Plan).Select(step => step.StepId).Distinct(StringComparer.Ordinal).ToList();
+        var reused = fileA.ReusedSteps.Concat(fileB.ReusedSteps).ToHashSet(StringComparer.Ordinal);
         List<StepDifference> steps =
         [
-            .. ids.Select(id => Compare(id, stepsA.GetValueOrDefault(id), stepsB.GetValueOrDefault(id), values?.GetValueOrDefault(id))),
+            .. ids.Select(id =>
+                Compare(id, stepsA.GetValueOrDefault(id), stepsB.GetValueOrDefault(id), values?.GetValueOrDefault(id), reused.Contains(id))
+            ),
         ];
-        return new RunComparison(a, b, First(steps, fileA, fileB), steps, Differences(Run(a), Run(b)));
+        return new RunComparison(a, b, First(steps, fileA, fileB, reused), steps, Differences(Run(a), Run(b)));
     }
 
     private static StepDifference Compare(
         string id,
         (PlanStepRow Plan, StepRow? Row)? a,
         (PlanStepRow Plan, StepRow? Row)? b,
-        StepValueDifferences? values
+        StepValueDifferences? values,
+        bool isReused
     )
     {
         var fields = Differences(a is { } left ? Step(left.Plan, left.Row) : [], b is { } right ? Step(right.Plan, right.Row) : []);
+        fields.RemoveAll(field => isReused && field.Field is "attempt" or "reason" or "detail");
         var hasSameValues = values is null || (!values.IsPartial && values.Listed.All(value => value.Incidental));
         return new StepDifference(
             id,
@@ -81,12 +86,13 @@ internal static class RunCompare
     }
 
     // The earliest place, in the order of the first run (of the second where the first has nothing there).
-    private static FirstDifference? First(IReadOnlyList<StepDifference> steps, RunFile a, RunFile b)
+    private static FirstDifference? First(IReadOnlyList<StepDifference> steps, RunFile a, RunFile b, HashSet<string> reused)
     {
         var entriesA = a.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
         var entriesB = b.History.Where(Counts).ToLookup(entry => entry.StepId ?? "", StringComparer.Ordinal);
         return steps
             .Select(step => step.StepId)
+            .Where(id => !reused.Contains(id))
             .Prepend("")
             .Select(id => First(id, [.. entriesA[id]], [.. entriesB[id]]))
             .Concat(steps.Select(step => FirstValue(step, entriesA[step.StepId], entriesB[step.StepId])))
@@ -148,6 +154,7 @@ internal static class RunCompare
                             or "lockWaitMs"
                             or "heldMs"
                             or "version"
+                            or "records"
                             or "run"
                         )
                 )

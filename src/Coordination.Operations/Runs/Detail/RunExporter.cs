@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
@@ -39,7 +38,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
     private async Task<RunState> StateAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.FindAsync(
-            new Statement($"SELECT plan, steps, content, status FROM {sql.Table("run")} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
+            new Statement(
+                $"SELECT plan, steps, content, status FROM {sql.Table("run")} WHERE run_id = @run",
+                ("run", runId, ColumnKind.Uuid)
+            ),
             row =>
                 new RunSaga
                 {
@@ -100,7 +102,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     private async Task<List<SharedRecordRecording>> RecordsAsync(string tenant, List<RunEvent> history, CancellationToken cancellationToken)
     {
         var records = new List<SharedRecordRecording>();
-        if (history.FindLast(entry => entry.Event == HistoryEvents.LockGranted)?.Detail.GetValueOrDefault(RecordVersions.Member) is not { } read)
+        if (
+            history.FindLast(entry => entry.Event == HistoryEvents.LockGranted)?.Detail.GetValueOrDefault(RecordVersions.Member)
+            is not { } read
+        )
             return records;
         foreach (var (name, version) in RecordVersions.Read(read))
         {

@@ -107,6 +107,10 @@ internal sealed record RunFile(
 
     public bool UsesLocks => Run.Locks.Count > 0 || Plan.Any(step => step.Locks.Count + step.Records.Count > 0);
 
+    /// <summary>The steps that have their output from another run, and so have no attempts and no calls in this one.</summary>
+    public IEnumerable<string> ReusedSteps =>
+        History.Where(entry => entry.Event == HistoryEvents.StepReused).Select(entry => entry.StepId!);
+
     public int LastSeq => History.Count == 0 ? 0 : History[^1].Seq;
 
     public DateTimeOffset LastAt => History.Count == 0 ? Run.AcceptedAt : History[^1].At;

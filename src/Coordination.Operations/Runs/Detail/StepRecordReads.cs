@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Coordination.Persistence;
-using Coordination.Workers;
 
 namespace Coordination.Operations;
 
