@@ -21,6 +21,7 @@ if (args.Contains("--help"))
           bench/journal.sh --budgets        only what a budget adds to a model call; under a minute
           bench/journal.sh --turns          only how long a small tenant waits behind a large one; about a minute
           bench/journal.sh --telemetry      only what telemetry costs, and a dead collector; under three minutes
+                           [--libraries]    with the telemetry of MassTransit and Npgsql, too
 
         The call itself takes a millisecond. "raw" is a row written by hand before and after it, each in a commit of its own.
         """
@@ -40,9 +41,9 @@ if (args is ["--turns"])
     return 0;
 }
 
-if (args is ["--telemetry"])
+if (args is ["--telemetry"] or ["--telemetry", "--libraries"])
 {
-    await TelemetryCost.RunAsync();
+    await TelemetryCost.RunAsync(withLibraries: args.Length == 2);
     return 0;
 }
 
@@ -53,7 +54,7 @@ var rounds =
     : 0;
 if (rounds == 0)
 {
-    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns | --telemetry]");
+    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns | --telemetry [--libraries]]");
     return 2;
 }
 

@@ -18,9 +18,9 @@ namespace Coordination.Journal;
 /// Measures what telemetry costs in throughput, and what a collector that never answers costs in memory. Listeners are global to a process, so one
 /// warm host executes all runs, and the exporters are started and stopped beside it.
 /// </summary>
-internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
+internal sealed class TelemetryCost(RunClient runs, LogSwitch logs, bool withLibraries)
 {
-    private const int Pairs = 28;
+    private const int Pairs = 24;
     private const int InFlight = 64;
     private const int RunsPerRound = 320;
 
@@ -30,7 +30,7 @@ internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
 
     private long exportedBytes;
 
-    public static async Task RunAsync()
+    public static async Task RunAsync(bool withLibraries)
     {
         var output = Console.Out;
         Console.SetOut(Console.Error);
@@ -47,7 +47,7 @@ internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
         using var host = builder.Build();
         await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
         await host.StartAsync();
-        var bench = new TelemetryCost(host.Services.GetRequiredService<RunClient>(), logs);
+        var bench = new TelemetryCost(host.Services.GetRequiredService<RunClient>(), logs, withLibraries);
         await output.WriteLineAsync(await bench.CompareAsync());
         await output.WriteLineAsync(await bench.WithDeadCollectorAsync());
         await host.StopAsync();
@@ -121,11 +121,15 @@ internal sealed class TelemetryCost(RunClient runs, LogSwitch logs)
         // Rounds are short, and their exports must fall inside them.
         builder.Configuration["OTEL_BSP_SCHEDULE_DELAY"] = builder.Configuration["OTEL_BLRP_SCHEDULE_DELAY"] = "1000";
         builder.AddCoordinationTelemetry();
-        // What `coordination host` exports in addition.
-        builder
-            .Services.AddOpenTelemetry()
-            .WithTracing(tracing => tracing.AddSource("MassTransit", "Npgsql"))
-            .WithMetrics(metrics => metrics.AddMeter("MassTransit", "Npgsql"));
+        if (withLibraries)
+        {
+            // What `coordination host` exports in addition.
+            builder
+                .Services.AddOpenTelemetry()
+                .WithTracing(tracing => tracing.AddSource("MassTransit", "Npgsql"))
+                .WithMetrics(metrics => metrics.AddMeter("MassTransit", "Npgsql"));
+        }
+
         var exporters = builder.Build();
         await exporters.StartAsync();
         logs.Target = exporters.Services.GetRequiredService<ILoggerFactory>();

@@ -7,9 +7,16 @@ namespace Coordination.Host.Serving;
 /// <summary>Exports the host's telemetry over OTLP, if a collector is configured.</summary>
 internal static class Telemetry
 {
-    public static void AddTelemetry(this IServiceCollection services, IConfiguration configuration) =>
-        OtlpExport
-            .Add(services, configuration, "coordination-host", logsByDefault: false, "MassTransit", "Npgsql")
-            ?.WithTracing(tracing => tracing.AddSource("MassTransit").AddNpgsql())
+    /// <summary>If false, the host omits the spans and metrics of the libraries that it uses, which saves CPU time.</summary>
+    private const string Libraries = "COORDINATION_OTEL_LIBRARIES";
+
+    public static void AddTelemetry(this IServiceCollection services, IConfiguration configuration)
+    {
+        var telemetry = OtlpExport.Add(services, configuration, "coordination-host", logsByDefault: false, "MassTransit", "Npgsql");
+        if (telemetry is null || string.Equals(configuration[Libraries], "false", StringComparison.OrdinalIgnoreCase))
+            return;
+        telemetry
+            .WithTracing(tracing => tracing.AddSource("MassTransit").AddNpgsql())
             .WithMetrics(metrics => metrics.AddMeter("Coordination.*", "MassTransit", "Npgsql").AddAspNetCoreInstrumentation());
+    }
 }

@@ -9,12 +9,16 @@ internal static class DeliverySpan
     /// <summary>By this header MassTransit finds the span a received message belongs to.</summary>
     private const string ActivityHeader = "MT-Activity-Id";
 
-    /// <summary>Starts the span. Returns null if there is no listener or the message has no trace.</summary>
+    /// <summary>Makes no spans. It has the same listeners as MassTransit's own source.</summary>
+    private static readonly ActivitySource MassTransitSource = new("MassTransit");
+
+    /// <summary>Starts the span. Returns null if there is no listener or the message has no sampled trace.</summary>
     public static Activity? Start(OutgoingMessage message, string system = Spans.OwnSystem)
     {
         if (
             !Spans.Source.HasListeners()
             || !message.Headers.TryGetValue(EnvelopeHeaders.TraceParent, out var parent)
+            || Spans.Skips(parent)
             || !ActivityContext.TryParse(
                 parent,
                 message.Headers.GetValueOrDefault(EnvelopeHeaders.TraceState),
@@ -36,9 +40,9 @@ internal static class DeliverySpan
         return span;
     }
 
-    /// <summary>The message with headers that make its receiver's spans children of this one.</summary>
+    /// <summary>The message with headers that make its receiver's spans children of this one, or else of its sender.</summary>
     public static OutgoingMessage Carry(this Activity? span, OutgoingMessage message) =>
-        span?.Id is { } id
+        (span?.Id ?? SenderOf(message)) is { } id
             ? message with
             {
                 Headers = new Dictionary<string, string>(message.Headers, StringComparer.Ordinal)
@@ -48,4 +52,7 @@ internal static class DeliverySpan
                 },
             }
             : message;
+
+    private static string? SenderOf(OutgoingMessage message) =>
+        MassTransitSource.HasListeners() ? message.Headers.GetValueOrDefault(EnvelopeHeaders.TraceParent) : null;
 }

@@ -16,7 +16,7 @@ internal static class SagaSpan
     /// <param name="id">The attribute that identifies the saga.</param>
     public static Activity? Start(string endpoint, object message, Envelope cause, string? own, (string Name, Guid Value) id)
     {
-        if (!Spans.Source.HasListeners())
+        if (!Spans.Source.HasListeners() || Spans.Skips(own))
         {
             return null;
         }
@@ -26,11 +26,6 @@ internal static class SagaSpan
         ActivityLink[]? links = sender != default && parent != sender ? [new(sender)] : null;
         if (Activity.Current is { } current && current.TraceId == parent.TraceId)
         {
-            if (!current.IsAllDataRequested)
-            {
-                return null;
-            }
-
             // The transport's span is the nearer parent.
             parent = default;
         }
@@ -42,6 +37,7 @@ internal static class SagaSpan
         var span = Spans.Source.StartActivity("process " + ContractCatalog.Of(message).Id, ActivityKind.Consumer, parent, links: links);
         if (span is { IsAllDataRequested: true })
         {
+            Spans.NoteCollected(span, own ?? cause.TraceParent);
             span.SetMessaging(Spans.OwnSystem, "process", "process", endpoint, cause.MessageId);
             span.SetTag(id.Name, id.Value);
         }

@@ -11,6 +11,20 @@ internal static class Spans
 
     public static readonly ActivitySource Source = new(PersistenceMetrics.Name);
 
+    private static volatile bool collectsUnsampled;
+
+    /// <summary>Whether a message needs no span, because its trace is not sampled. This saves most of the cost of such a trace.</summary>
+    public static bool Skips(string? traceParent) => !collectsUnsampled && IsUnsampled(traceParent);
+
+    /// <summary>Stops skipping spans once a listener has shown that it collects them in unsampled traces, too.</summary>
+    public static void NoteCollected(Activity span, string? traceParent)
+    {
+        if (!span.Recorded || IsUnsampled(traceParent))
+        {
+            collectsUnsampled = true;
+        }
+    }
+
     /// <summary>Marks a failure by its code. Exception messages stay out of traces, because they may quote payloads.</summary>
     public static void SetError(this Activity span, string type) => span.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
 
@@ -34,6 +48,9 @@ internal static class Spans
                 TraceParent = traceParent,
                 TraceState = null,
             };
+
+    // The sampled flag is the lowest bit of the last hexadecimal digit.
+    private static bool IsUnsampled(string? traceParent) => traceParent is [.., '0' or '2' or '4' or '6' or '8' or 'a' or 'c' or 'e'];
 
     private static ReadOnlySpan<char> TraceIdOf(string? traceParent) => traceParent is { Length: >= 35 } ? traceParent.AsSpan(3, 32) : [];
 }

@@ -42,6 +42,7 @@ internal static class StepTrace
         var span = Spans.Source.StartActivity($"{operation} {agentType}", ActivityKind.Consumer, parent, tags);
         if (span is { IsAllDataRequested: true })
         {
+            Spans.NoteCollected(span, envelope.TraceParent);
             span.SetMessaging(Spans.OwnSystem, operation, "process", Wire.AgentEndpoint(agentType), envelope.MessageId);
             span.SetAgent(agentType, command).SetTag("gen_ai.operation.name", "invoke_agent");
         }
