@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
@@ -6,16 +5,13 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Monitor;
 
 /// <summary>The run that a run repeats, the steps that it reuses, and the first hundred runs that repeat it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RerunLinks(RerunLink? Source, IReadOnlyList<ReusedStep> Reused, IReadOnlyList<RerunLink> Reruns);
+internal sealed record RerunLinks(RerunLink? Source, IReadOnlyList<ReusedStep> Reused, IReadOnlyList<RerunLink> Reruns);
 
 /// <summary>The other run of a rerun. Status: null if retention has deleted it. FromStep: null if the whole plan was submitted again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RerunLink(Guid RunId, string? Status, string? FromStep, string RequestedBy);
+internal sealed record RerunLink(Guid RunId, string? Status, string? FromStep, string RequestedBy);
 
 /// <summary>A step that has its result from another run. RunId: the run that executed it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReusedStep(string StepId, Guid RunId, bool Corrected);
+internal sealed record ReusedStep(string StepId, Guid RunId, bool Corrected);
 
 /// <summary>Reads the links between runs and their reruns.</summary>
 internal static class RerunLinkReads

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
@@ -22,7 +23,8 @@ public sealed record FirstDifference(int? SeqA, int? SeqB, string? StepId, strin
 public sealed record StepDifference(string StepId, bool InA, bool InB, bool Same, IReadOnlyList<FieldDifference> Fields)
 {
     /// <summary>The differences in its input, calls, output and tokens, if it has begun in both runs.</summary>
-    public IReadOnlyList<ValueDifference>? Values { get; init; }
+    [JsonInclude]
+    internal IReadOnlyList<ValueDifference>? Values { get; init; }
 
     /// <summary>Whether <see cref="Values"/> lists only some of the differences.</summary>
     public bool? More { get; init; }

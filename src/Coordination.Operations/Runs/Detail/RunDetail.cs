@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
@@ -38,7 +39,8 @@ public sealed record RunDetail(
     public RunCancel? Undo { get; init; }
 
     /// <summary>The run that it repeats, and the runs that repeat it. Null: there are none.</summary>
-    public RerunLinks? Rerun { get; init; }
+    [JsonInclude]
+    internal RerunLinks? Rerun { get; init; }
 
     /// <summary>The ids of the budgets that hold the run now or, if it is the root of a tree, one of its child runs.</summary>
     public IReadOnlyList<string>? HeldBy { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
 
@@ -10,8 +9,7 @@ namespace Coordination.Monitor;
 /// <param name="A">The value in the first run, shortened to about 500 characters; null if it is absent.</param>
 /// <param name="B">The value in the second run.</param>
 /// <param name="Incidental">It does not make the step differ: a generated id or time, an ignored field, or token counts within 10 %.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ValueDifference(string Part, string? Path, string? A, string? B, bool Incidental);
+internal sealed record ValueDifference(string Part, string? Path, string? A, string? B, bool Incidental);
 
 /// <summary>Two values that correspond to each other; null is absent.</summary>
 internal sealed record ValuePair(string Part, string Path, JsonElement? A, JsonElement? B);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 
 namespace Coordination.Monitor;
@@ -7,8 +6,7 @@ namespace Coordination.Monitor;
 /// <param name="Kind"><c>truncated</c>, <c>empty</c>, <c>diverged</c>, <c>tokens</c>, <c>slow</c> or <c>steps</c>.</param>
 /// <param name="StepId">Null if it concerns the whole run.</param>
 /// <param name="Reason">A sentence for people. It contains no payload.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RunMark(string Kind, string? StepId, string Reason);
+internal sealed record RunMark(string Kind, string? StepId, string Reason);
 
 /// <summary>The kinds of <see cref="RunMark"/>, and the marks of one run as the list stores them.</summary>
 internal static class RunMarks

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Coordination.Workers;
 
 namespace Coordination.Monitor;
@@ -43,7 +44,8 @@ public sealed record RunSummary(
     public Spend? TotalCost { get; init; }
 
     /// <summary>Signs of trouble that caused no failure. Null if there are none, and for an earlier moment of the run.</summary>
-    public IReadOnlyList<RunMark>? Marks { get; init; }
+    [JsonInclude]
+    internal IReadOnlyList<RunMark>? Marks { get; init; }
 
     internal RunSummary With(RunCost cost) => cost.Total.Calls == 0 ? this : this with { OwnCost = cost.Own, TotalCost = cost.Total };
 }

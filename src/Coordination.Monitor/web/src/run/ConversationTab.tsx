@@ -151,7 +151,12 @@ export const ConversationTab = () => {
           All steps
         </Link>
         {detail.steps.map(one => (
-          <Link key={one.stepId} href={transcriptHref(id, one.stepId, at)} aria-current={one.stepId === step ? 'page' : undefined}>
+          <Link
+            key={one.stepId}
+            title={revealedText(one.agentType)}
+            href={transcriptHref(id, one.stepId, at)}
+            aria-current={one.stepId === step ? 'page' : undefined}
+          >
             <Glyph mark={stepMark(one.status)} />
             <Untrusted text={one.stepId} line />
           </Link>
