@@ -19,6 +19,7 @@ public sealed class When_a_run_is_exported(Spenders fleet) : IClassFixture<Spend
         (await fleet.DoAsync($"runs export {run} --to {file}")).Out.ShouldContain("TestAgentContext.FromExport: one");
 
         TestAgentContext.FromExport(file, "one").RunId.ShouldBe(run);
+        (await fleet.DoAsync($"runs export {run} --to -")).Json.GetProperty("format").GetString().ShouldBe("coordination-run");
         (await fleet.DoAsync("audit list")).Out.ShouldContain($"export for replay of run {run}");
         (await fleet.TypeAsync($"runs export {run} --to {folder.FullName}")).Error.ShouldContain("It is a folder.");
         (await fleet.TypeAsync($"runs export {Guid.NewGuid()}")).ExitCode.ShouldBe(ExitCode.NotFound);

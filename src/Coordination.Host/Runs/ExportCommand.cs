@@ -14,7 +14,11 @@ internal static class ExportCommand
     public static Command Build(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var to = new Option<string?>("--to") { Description = "The file to write. Default: replay-RUN.json.", HelpName = "FILE" };
+        var to = new Option<string?>("--to")
+        {
+            Description = "The file to write, or - for standard output. Default: replay-RUN.json.",
+            HelpName = "FILE",
+        };
         var step = new Option<string?>("--step") { Description = "Export only this step.", HelpName = "STEP" };
         var command = new Command(
             "export",
@@ -34,6 +38,11 @@ internal static class ExportCommand
                 var runId = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var run = await ExportAsync(office, runId, invocation.Arguments.GetValue(step), cancellationToken);
                 var file = invocation.Arguments.GetValue(to) ?? $"replay-{run.RunId}.json";
+                if (file == "-")
+                {
+                    await terminal.Out.WriteLineAsync(JsonSerializer.Serialize(RecordingFile.Of(run), Indented));
+                    return ExitCode.Ok;
+                }
                 await WriteAsync(file, RecordingFile.Of(run), cancellationToken);
                 var replayable = run.Steps.Where(one => one.Unavailable is null).Select(one => one.Id).ToList();
                 invocation.Output.Show(

@@ -40,7 +40,7 @@ internal static class OutputFiles
             );
         try
         {
-            return JsonElement.Parse(text);
+            return JsonElement.Parse(text, new JsonDocumentOptions { AllowDuplicateProperties = false });
         }
         catch (JsonException exception)
         {

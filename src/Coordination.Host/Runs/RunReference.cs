@@ -26,7 +26,10 @@ internal static class RunReference
             throw new CommandFailure(ExitCode.NotFound, $"There is no run whose id begins with {text}.");
         var found = reader.GetGuid(0);
         return await reader.ReadAsync(cancellationToken)
-            ? throw new CommandFailure(ExitCode.Usage, $"Several run ids begin with {text}. Give a longer prefix.")
+            ? throw new CommandFailure(
+                ExitCode.Usage,
+                $"Several run ids begin with {text}, such as {found} and {reader.GetGuid(0)}. Give a longer prefix."
+            )
             : found;
     }
 

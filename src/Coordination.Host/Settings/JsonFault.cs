@@ -9,6 +9,7 @@ internal static class JsonFault
     {
         // The reader adds the place to its reason, and advice for programmers.
         var reason = fault.Message.Split(" LineNumber:")[0].Replace(" Change the reader options.", "", StringComparison.Ordinal);
-        return $"{file} is not JSON: line {fault.LineNumber + 1}, byte {fault.BytePositionInLine + 1}: {reason}";
+        var position = fault.LineNumber is null ? "" : $"line {fault.LineNumber + 1}, byte {fault.BytePositionInLine + 1}: ";
+        return $"{file} is not JSON: {position}{reason}";
     }
 }

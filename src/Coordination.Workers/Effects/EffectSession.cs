@@ -211,7 +211,7 @@ internal sealed class EffectSession
             Suspension.ThrowIfRaised();
             var known = ledger.Find(intent.Key);
             var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
-            settings.Offline?.Admit(intent, known, move);
+            await (settings.Offline?.AdmitAsync(intent, known, move) ?? Task.CompletedTask);
             switch (move)
             {
                 case EffectMove.Replay:

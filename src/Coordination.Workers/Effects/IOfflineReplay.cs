@@ -4,5 +4,5 @@ namespace Coordination.Workers;
 internal interface IOfflineReplay
 {
     /// <summary>Returns if the journal alone can answer the request. Otherwise throws the recorded failure, or the difference from the recording.</summary>
-    void Admit(EffectIntent intent, EffectState? known, EffectMove move);
+    Task AdmitAsync(EffectIntent intent, EffectState? known, EffectMove move);
 }

@@ -18,6 +18,8 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
     private readonly HashSet<string> requested = new(StringComparer.Ordinal);
     private readonly HashSet<string> started = new(StringComparer.Ordinal);
 
+    private RecordedTiming Timing => LazyInitializer.EnsureInitialized(ref field, () => new RecordedTiming(calls));
+
     public StepRecording Step => step;
 
     /// <summary>Whether the replay starts from checkpoints, and so skips the calls of earlier attempts.</summary>
@@ -40,13 +42,13 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
     /// <summary>Whether the step saved checkpoints.</summary>
     public bool HasCheckpoints { get; init; }
 
-    public void Admit(EffectIntent intent, EffectState? known, EffectMove move)
+    public async Task AdmitAsync(EffectIntent intent, EffectState? known, EffectMove move)
     {
+        var refusal = journal.LastOrDefault(record =>
+            record is { Kind: JournalKind.Decision, Code: not null } && (record.Key, record.ArgsHash) == (intent.Key, intent.ArgsHash)
+        );
         lock (gate)
         {
-            var refusal = journal.LastOrDefault(record =>
-                record is { Kind: JournalKind.Decision, Code: not null } && (record.Key, record.ArgsHash) == (intent.Key, intent.ArgsHash)
-            );
             if (refusal is null && (known is null || move == EffectMove.Conflict))
             {
                 var unused = known is null ? Unused() : calls.FindAll(call => call.State.Key == intent.Key);
@@ -54,22 +56,33 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
 
             requested.Add(intent.Key);
-            if (move is not (EffectMove.Call or EffectMove.Probe))
-            {
-                return;
-            }
-
-            if (known is null)
-            {
-                throw session().Failures.Of(intent, refusal!.Code!, retryable: false, detail: refusal.Detail);
-            }
-
-            throw known is { Code: { } code, Status: not (EffectStatus.Open or EffectStatus.Accepted) }
-                ? session().Failures.Of(intent, code, retryable: true, detail: known.Detail)
-                : Raise(
-                    new(intent.Tool.Id, $"the recording ends during {intent.Tool.Id}.", "(no outcome)", "(waits for it)") { Hint = Ending }
-                );
         }
+
+        await Timing.TurnAsync(intent.Key);
+        if (move is not (EffectMove.Call or EffectMove.Probe))
+        {
+            return;
+        }
+
+        if (known is { Code: ReasonCode.Cancelled, Detail: EffectHistory.Interrupted })
+        {
+            if (intent.Cancellation.CanBeCanceled && step.Status != "cancelled")
+            {
+                await Timing.CancellationAsync(intent.Key, intent.Cancellation);
+            }
+
+            throw new OperationCanceledException(EffectHistory.Interrupted, intent.Cancellation);
+        }
+
+        throw known switch
+        {
+            null => session().Failures.Of(intent, refusal!.Code!, retryable: false, detail: refusal.Detail),
+            { Code: { } code, Status: not (EffectStatus.Open or EffectStatus.Accepted) } => session()
+                .Failures.Of(intent, code, retryable: true, detail: known.Detail),
+            _ => Raise(
+                new(intent.Tool.Id, $"the recording ends during {intent.Tool.Id}.", "(no outcome)", "(waits for it)") { Hint = Ending }
+            ),
+        };
     }
 
     public void Starting(string name, RunPlan plan)
@@ -147,6 +160,11 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             && step.Forgotten?.Contains(call.State.Key, StringComparison.Ordinal) is not true
         );
 
-    private ReplayDivergedException Raise(Divergence difference) =>
-        session().Suspension.Raise(Diverged ??= new ReplayDivergedException(step.Id, difference));
+    private ReplayDivergedException Raise(Divergence difference)
+    {
+        lock (gate)
+        {
+            return session().Suspension.Raise(Diverged ??= new ReplayDivergedException(step.Id, difference));
+        }
+    }
 }

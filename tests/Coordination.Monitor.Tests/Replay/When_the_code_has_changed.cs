@@ -57,7 +57,7 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
         var option = await DivergesAsync(file, (_, context) => AskAsync(context, "a", "b", Options("small", 200)));
 
         (model.Path, model.Recorded, model.Actual).ShouldBe(("model", "\"small\"", "\"large\""));
-        (option.Path, option.Recorded, option.Actual).ShouldBe(("further.maxOutputTokens", "100", "200"));
+        (option.Path, option.Recorded, option.Actual).ShouldBe(("options.maxOutputTokens", "100", "200"));
     }
 
     [Fact]
@@ -176,6 +176,47 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
 
         (await ReplayAsync(file, Code)).ShouldBe("done");
         turns.ShouldBe(6);
+    }
+
+    [Fact]
+    public async Task A_race_has_its_recorded_winner()
+    {
+        static async Task<string> Code(Order order, AgentContext context)
+        {
+            var decided = new TaskCompletionSource();
+            var slow = context.Read("slow", null, async _ => await decided.Task.ContinueWith(_ => "slow", TaskScheduler.Default));
+            var winner = await await Task.WhenAny(slow, context.Read("fast", null, _ => NotInReplay(context, "fast")));
+            decided.SetResult();
+            return winner;
+        }
+
+        (await ReplayAsync(await recorder.RecordAsync(Code), Code)).ShouldBe("fast");
+    }
+
+    [Fact]
+    public async Task A_model_call_that_the_agent_timed_out_is_cancelled_again()
+    {
+        await using var silent = ScriptedProvider.Start(
+            async (_, token) =>
+            {
+                await Task.Delay(Timeout.Infinite, token);
+                return Reply.Text("Too late.");
+            }
+        );
+        async Task<string> Code(Order order, AgentContext context)
+        {
+            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            try
+            {
+                return (await context.Model(silent.Client(WireFormat.OpenAIChat)).GetResponseAsync("Hello", null, limit.Token)).Text;
+            }
+            catch (OperationCanceledException) when (limit.IsCancellationRequested)
+            {
+                return "gave up";
+            }
+        }
+
+        (await ReplayAsync(await recorder.RecordAsync(Code), Code)).ShouldBe("gave up");
     }
 
     private static Task<ReplayDivergedException> DivergesAsync(string file, Code code) =>

@@ -110,6 +110,8 @@ public abstract class When_a_run_is_run_again_from_a_step
             .ShouldBe(["research False", "outline True"]);
         (await ann.ReadAsync($"runs/{rerunId}/timeline")).GetProperty("lanes")[0].GetProperty("status").GetString().ShouldBe("done");
         (await ann.ReadAsync($"runs/{rerunId}/steps/outline/contents")).GetRawText().ShouldContain("Costs first.");
+        var transcript = (await ann.ReadAsync($"runs/{rerunId}/transcript")).GetProperty("rows");
+        transcript[1].GetProperty("notice").GetString().ShouldEndWith($"a correction of the one from run {runId}.");
         var compared = await ann.ReadAsync($"runs/compare?a={runId}&b={rerunId}");
         compared.GetProperty("first").GetProperty("stepId").GetString().ShouldBe("outline");
         compared.GetProperty("steps")[0].GetProperty("same").GetBoolean().ShouldBeTrue();

@@ -29,7 +29,9 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         await audit.WriteAsync(new AuditEntry(viewer, "payload.read", target, runId, "done"), cancellationToken);
 
         var starts = file
-            .History.Where(entry => entry is { StepId: not null, Event: HistoryEvents.StepDispatched or HistoryEvents.BallotOpened })
+            .History.Where(entry =>
+                entry is { StepId: not null, Event: HistoryEvents.StepDispatched or HistoryEvents.BallotOpened or HistoryEvents.StepReused }
+            )
             .DistinctBy(entry => entry.StepId)
             .ToDictionary(entry => entry.StepId!, StringComparer.Ordinal);
         var steps = file.Plan.OrderBy(step => starts.GetValueOrDefault(step.StepId)?.Seq ?? int.MaxValue).ToList();
@@ -47,11 +49,27 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             var built = TranscriptBuilder.Of(await journal.WithResultsAsync(records, cancellationToken));
             var notice =
                 more || built.IsFull ? "The transcript is too long to show in full. Its later calls are missing."
+                : starts.GetValueOrDefault(step.StepId) is { Event: HistoryEvents.StepReused } reuse
+                    ? $"The step was not executed. Its output is {(reuse.Detail.ContainsKey("corrected") ? "a correction of the one " : "")}from run {reuse.Detail["run"]}."
                 : records is [] && starts.ContainsKey(step.StepId) && time.GetUtcNow() - file.Run.AcceptedAt > ShortestRetention
                     ? "The journal has no calls of this step. The run is old enough for retention to have removed them."
                 : null;
             var row = file.Steps.FirstOrDefault(one => one.StepId == step.StepId);
-            rows.Add(new(step.StepId, step.AgentType, row?.Status ?? "pending", row?.Reason, row?.Detail, payloads, built.Entries, notice));
+            // A completed step still has the reason of an earlier attempt's failure. Only what its result lacks is worth showing.
+            var problem =
+                row is { Status: "done" } && row.Detail?.StartsWith("missing:", StringComparison.Ordinal) is not true ? null : row;
+            rows.Add(
+                new(
+                    step.StepId,
+                    step.AgentType,
+                    row?.Status ?? "pending",
+                    problem?.Reason,
+                    problem?.Detail,
+                    payloads,
+                    built.Entries,
+                    notice
+                )
+            );
             size += built.Size + payloads.Sum(payload => ChatContents.SizeOf(payload.Body));
         }
         return new TranscriptPage(rows, rows.Count < steps.Count ? rows[^1].StepId : null);
@@ -77,6 +95,8 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         var own = stored
             .Where(payload => payload.StepId == step.StepId && (payload.Kind != "undo-input" || payload.Seq is not null))
             .ToList();
+        if (start is { Event: HistoryEvents.StepReused })
+            return own.FindAll(payload => payload.Kind != "input");
         if (start is null || !sources.TryGetValue(step.StepId, out var inputFrom))
             return own;
         var outputs = stored
