@@ -229,7 +229,10 @@ describe('a run that waits for a ballot', () => {
       ended: true,
       lanes: [{ stepId: 'vote', agentType: 'coder', undo: false, status: 'pending', bars: [], critical: false, tookMs: 0, since: null }],
     } as Timeline
-    expect(linksOf(onRun(createElement(TimelineTab), 'timeline', timeline))).toEqual(['/agents/coder'])
+    expect(linksOf(onRun(createElement(TimelineTab), 'timeline', timeline))).toEqual([
+      '/agents/coder',
+      '/runs/0199aaaa-0000-7000-8000-000000000002/conversation?step=vote',
+    ])
     const state = {
       status: 'running',
       reason: null,
