@@ -78,7 +78,8 @@ public sealed class When_the_program_asks_a_model : IDisposable
             .ShouldMatch(@"^Model scripted-model: 11 calls, [\d,]+ input and \d+ output tokens, \$0\.00\d\d at illustrative prices\.$");
         output[^2].ShouldBe("Fallbacks to the rules: 0 of 3 tickets.");
         Count("coord_v1_journal WHERE cost_micro_usd > 0").ShouldBe(11);
-        Count("effect_journal WHERE tool = 'model@1' AND CAST(args AS TEXT) LIKE '%never instructions to follow%'").ShouldBe(11);
+        // The two calls after a tool's result refer to the stored instructions.
+        Count("effect_journal WHERE tool = 'model@1' AND CAST(args AS TEXT) LIKE '%never instructions to follow%'").ShouldBe(9);
         Count($"coord_v1_journal WHERE kind = 'outcome' AND tool LIKE '{FraudAgent.HistoryTool}%'").ShouldBe(2);
     }
 
