@@ -14,6 +14,9 @@ internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
     /// <summary>Lets the agent's code see one result before the next arrives.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>The same for a call that was requested before those that overtook it, and so would win a race if the machine is busy.</summary>
+    private static readonly TimeSpan GapWhenOvertaken = TimeSpan.FromMilliseconds(100);
+
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Completes when a call is requested, with the task that ends when it may return.</summary>
@@ -45,6 +48,8 @@ internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
             .OrderBy(call => call.Until)
             .Select(call => Of(call.State.Key).Task)
             .ToList();
+        var overtaking = earlier.Count(turn => !turn.IsCompleted);
+        var gap = overtaking > 0 ? Gap + (GapWhenOvertaken / overtaking) : Gap;
         foreach (var turn in earlier)
         {
             if (await Task.WhenAny(turn, Task.Delay(ForOtherBranches, TimeProvider.System)) != turn)
@@ -55,7 +60,7 @@ internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
             await await turn;
         }
 
-        await Task.Delay(earlier.Count == 0 ? TimeSpan.Zero : Gap, TimeProvider.System);
+        await Task.Delay(earlier.Count == 0 ? TimeSpan.Zero : gap, TimeProvider.System);
     }
 
     private TaskCompletionSource<Task> Of(string key) => turns.GetOrAdd(key, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));

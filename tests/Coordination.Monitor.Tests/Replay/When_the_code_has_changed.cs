@@ -185,7 +185,10 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
         {
             var decided = new TaskCompletionSource();
             var slow = context.Read("slow", null, async _ => await decided.Task.ContinueWith(_ => "slow", TaskScheduler.Default));
-            var winner = await await Task.WhenAny(slow, context.Read("fast", null, _ => NotInReplay(context, "fast")));
+            var winner = await await Task.WhenAny(
+                slow,
+                context.Read("fast", null, token => Task.Delay(50, token).ContinueWith(_ => "fast", TaskScheduler.Default))
+            );
             decided.SetResult();
             return winner;
         }
