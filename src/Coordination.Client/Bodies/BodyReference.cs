@@ -60,9 +60,11 @@ internal sealed record BodyReference(string Hash, int Bytes, string At = "")
             )
             : null;
 
-    /// <summary>Returns the reference that a journal record has in place of a large result; null if it has the result itself.</summary>
-    public static BodyReference? InResult(byte[]? result) =>
-        result.AsSpan().StartsWith("{\"coordination:body\":"u8) && UntrustedJson.Parse(result) is { } json ? Of(json) : null;
+    /// <summary>Whether JSON text starts like a reference.</summary>
+    public static bool HasPrefix(ReadOnlySpan<byte> json) => json.StartsWith("{\"coordination:body\":"u8);
+
+    /// <summary>Returns the reference that a journal record has instead of a large result; null if it has the result itself.</summary>
+    public static BodyReference? InResult(byte[]? result) => HasPrefix(result) && UntrustedJson.Parse(result) is { } json ? Of(json) : null;
 
     /// <summary>Evaluates a JSON pointer. If it leads into a stored value, returns a reference to that part without checking that the part exists.</summary>
     public static JsonElement? Find(JsonElement value, string pointer)

@@ -5,8 +5,8 @@ using Coordination.Workers;
 namespace Coordination.Operations;
 
 /// <summary>
-/// Submits the plan of a run that ended early once more, as a new run. What the earlier one has done and nobody has undone would be done twice: then it is refused until
-/// somebody says that it may. A run becomes one other run, however many people ask. With a step to start from, <see cref="RunFromStep"/> decides.
+/// Resubmits the plan of a run that ended early as a new run. If uncompensated work would be repeated, the operator must confirm it. Repeated requests
+/// get the same new run. <see cref="RunFromStep"/> checks a request that names a step to start from.
 /// </summary>
 internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
 {

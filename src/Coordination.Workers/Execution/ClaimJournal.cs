@@ -60,7 +60,7 @@ internal sealed class ClaimJournal(
 
     /// <summary>Whether a result starts with the body-reference prefix. Such a result is stored externally, so it cannot be mistaken for a reference.</summary>
     private static bool LooksNamed(JournalRecord record) =>
-        record is { Key: not null, Result: { } result } && result.AsSpan().StartsWith("{\"coordination:body\":"u8);
+        record is { Key: not null, Result: { } result } && BodyReference.HasPrefix(result);
 
     private static bool IsHeavy(JournalRecord record) => record is { Key: not null, Result.Length: > MostInJournal } || LooksNamed(record);
 

@@ -12,7 +12,11 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRecord> journal, Func<EffectSession> session) : IOfflineReplay
 {
+    /// <summary>A recorded failure never goes away, so a loop that retries it would not end. In a worker, the attempt's timeout ends it.</summary>
+    private const int MaxRequestsOfFailure = 100;
+
     private readonly Lock gate = new();
+    private readonly Dictionary<string, int> failedRequests = new(StringComparer.Ordinal);
     private readonly List<RecordedCall> calls = RecordedCall.Of(journal);
     private readonly KeptPrompts prompts = KeptPrompts.Of(journal);
     private readonly HashSet<string> requested = new(StringComparer.Ordinal);
@@ -56,6 +60,14 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
 
             requested.Add(intent.Key);
+            if (
+                move != EffectMove.Replay
+                && (failedRequests[intent.Key] = failedRequests.GetValueOrDefault(intent.Key) + 1) > MaxRequestsOfFailure
+            )
+            {
+                var today = $"(more than {MaxRequestsOfFailure} requests)";
+                throw Raise(new(intent.Tool.Id, $"the agent keeps retrying {intent.Tool.Id}.", "(it failed)", today) { Hint = Ending });
+            }
         }
 
         await Timing.TurnAsync(intent.Key);

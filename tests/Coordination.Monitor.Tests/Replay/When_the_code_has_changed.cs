@@ -179,6 +179,26 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     }
 
     [Fact]
+    public async Task A_loop_that_retries_a_recorded_failure_ends()
+    {
+        static Task<string> ChargeAsync(AgentContext context) =>
+            context.Effect<string>("charge", EffectClass.Keyed, null, (_, _) => throw new PermanentFailure("Card expired."));
+        var file = await recorder.RecordAsync((_, context) => ChargeAsync(context));
+
+        var difference = await DivergesAsync(
+            file,
+            async (_, context) =>
+            {
+                for (var i = 0; i < 1_000; i++)
+                    await ((Task)ChargeAsync(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return "never";
+            }
+        );
+
+        difference.Message.ShouldContain("keeps retrying charge@1");
+    }
+
+    [Fact]
     public async Task A_race_has_its_recorded_winner()
     {
         static async Task<string> Code(Order order, AgentContext context)
