@@ -135,7 +135,8 @@ public abstract partial class ClaimContract : IAsyncLifetime
         );
         foreach (var order in orders)
         {
-            (await feeder.AnswersAsync(order.RunId)).ShouldHaveSingleItem().ShouldBeOfType<StepCompleted>();
+            // A victim releases a claim that it took while it stopped, and its successor then reports progress before it answers.
+            await feeder.AnswerAsync<StepCompleted>(order.RunId);
         }
 
         started.ShouldBeGreaterThan(5);
