@@ -23,6 +23,15 @@ internal static class Bounds
     public const int ProblemPathLength = 500;
     public const int ProblemMessageLength = 2000;
 
+    public const int McpServers = 20;
+    public const int McpServerNameLength = 32;
+
+    /// <summary>One announced JSON Schema.</summary>
+    public const int SchemaBytes = 32 * 1024;
+
+    /// <summary>1 hour.</summary>
+    public const long AnnounceIntervalMs = 3_600_000;
+
     /// <summary>7 days.</summary>
     public const long TimeoutMs = 604_800_000;
 

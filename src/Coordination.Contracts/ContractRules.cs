@@ -81,7 +81,7 @@ public static class ContractRules
                 StepRules.Step(cancelStep, findings);
                 break;
             case AgentAnnounced m:
-                StepRules.Check(m, findings);
+                AnnouncementRules.Check(m, findings);
                 break;
             case OpenBallot m:
                 BallotRules.Check(m, findings);

@@ -446,6 +446,33 @@ public static class SampleMessages
                 Purpose = "Pays money back.",
                 Tools = new Dictionary<string, string>(StringComparer.Ordinal) { ["refund"] = "keyed" },
                 Calls = new CallLimits { Depth = 4, Runs = 100 },
+                IntervalMs = 30_000,
+                Schemas = new Dictionary<string, ContractSchemas>(StringComparer.Ordinal)
+                {
+                    ["refund.v2"] = new()
+                    {
+                        Input = JsonElement.Parse("""{"type":"object","properties":{"cents":{"type":"integer"}},"required":["cents"]}"""),
+                        Output = JsonElement.Parse("""{"type":"string"}"""),
+                    },
+                },
+                Deprecations =
+                [
+                    new ContractDeprecation
+                    {
+                        Contract = "refund.v1",
+                        RetiresOn = "2027-03-01",
+                        Successor = "refund.v2",
+                    },
+                ],
+                McpServers =
+                [
+                    new AnnouncedMcpServer
+                    {
+                        Name = "mail",
+                        Owner = "messaging",
+                        Tools = new Dictionary<string, string>(StringComparer.Ordinal) { ["send"] = "irreversible" },
+                    },
+                ],
             }
         );
     }

@@ -163,41 +163,6 @@ internal static class StepRules
         RunRules.Turn(message.Priority, message.FairnessKey, findings);
     }
 
-    public static void Check(AgentAnnounced message, Findings findings)
-    {
-        findings.Name("agentType", message.AgentType);
-        findings.VisibleText("instance", message.Instance, Bounds.InstanceLength);
-        findings.VisibleText("build", message.Build, Bounds.BuildLength);
-        findings.Count("contracts", message.Contracts.Count, 0, Bounds.Contracts);
-        for (var i = 0; i < message.Contracts.Count; i++)
-        {
-            findings.ContractId($"contracts[{i}]", message.Contracts[i]);
-        }
-
-        Words("owner", message.Owner, Bounds.PartyLength);
-        Words("contact", message.Contact, Bounds.PartyLength);
-        Words("purpose", message.Purpose, Bounds.NoteLength);
-        if (message.Tools is { } tools)
-        {
-            findings.Count("tools", tools.Count, 0, Bounds.Members);
-            foreach (var tool in tools)
-            {
-                findings.Text($"tools.{tool.Key}", tool.Key, Bounds.MemberNameLength);
-                findings.EffectClass($"tools.{tool.Key}", tool.Value);
-            }
-        }
-
-        PlanRules.Calls("calls", message.Calls, findings);
-
-        void Words(string path, string? text, int most)
-        {
-            if (text is not null)
-            {
-                findings.Text(path, text, most);
-            }
-        }
-    }
-
     public static void Step(IStepMessage message, Findings findings)
     {
         findings.Id("runId", message.RunId);

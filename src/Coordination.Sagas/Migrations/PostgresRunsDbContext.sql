@@ -454,3 +454,27 @@ CREATE INDEX ix_run_rerun_original ON coordination.run_rerun (original_run_id);
 
 INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
 VALUES ('20261229090200_Reruns', '10.0.15');
+
+ALTER TABLE coordination.agent_type ADD COLUMN mcp_servers text;
+ALTER TABLE coordination.agent_instance ADD COLUMN interval_ms bigint;
+CREATE TABLE coordination.contract_schema (
+    agent_type text NOT NULL, contract text NOT NULL, hash text NOT NULL, input_schema text, output_schema text, build text NOT NULL,
+    first_seen_at timestamp with time zone NOT NULL, last_seen_at timestamp with time zone NOT NULL, accepted_at timestamp with time zone,
+    PRIMARY KEY (agent_type, contract, hash));
+CREATE TABLE coordination.contract_deprecation (
+    agent_type text NOT NULL, contract text NOT NULL, deprecated_from timestamp with time zone, retired_from timestamp with time zone, successor text, announced text,
+    PRIMARY KEY (agent_type, contract));
+CREATE OR REPLACE VIEW coordination.coord_v1_agent_types AS
+SELECT agent_type, owner, contact, purpose, tools, first_seen_at, call_depth, called_runs, mcp_servers FROM coordination.agent_type;
+CREATE OR REPLACE VIEW coordination.coord_v1_agents AS
+SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM coordination.agent_instance;
+CREATE VIEW coordination.coord_v1_agent_contracts AS
+SELECT c.agent_type, c.contract, s.input_schema, s.output_schema, s.last_seen_at AS announced_at, d.deprecated_from, d.retired_from, d.successor
+FROM coordination.agent_contract c
+LEFT JOIN coordination.contract_deprecation d ON d.agent_type = c.agent_type AND d.contract = c.contract
+LEFT JOIN coordination.contract_schema s ON s.agent_type = c.agent_type AND s.contract = c.contract AND s.hash = (
+    SELECT l.hash FROM coordination.contract_schema l WHERE l.agent_type = c.agent_type AND l.contract = c.contract
+    ORDER BY l.last_seen_at DESC, l.first_seen_at DESC, l.hash LIMIT 1);
+
+INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
+VALUES ('20261229100000_Registry', '10.0.15');

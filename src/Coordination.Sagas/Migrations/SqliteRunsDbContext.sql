@@ -327,3 +327,29 @@ CREATE INDEX ix_run_rerun_original ON run_rerun (original_run_id);
 
 INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
 VALUES ('20261229090200_Reruns', '10.0.15');
+
+ALTER TABLE agent_type ADD COLUMN mcp_servers TEXT;
+ALTER TABLE agent_instance ADD COLUMN interval_ms INTEGER;
+CREATE TABLE contract_schema (
+    agent_type TEXT NOT NULL, contract TEXT NOT NULL, hash TEXT NOT NULL, input_schema TEXT, output_schema TEXT, build TEXT NOT NULL,
+    first_seen_at INTEGER NOT NULL, last_seen_at INTEGER NOT NULL, accepted_at INTEGER,
+    PRIMARY KEY (agent_type, contract, hash));
+CREATE TABLE contract_deprecation (
+    agent_type TEXT NOT NULL, contract TEXT NOT NULL, deprecated_from INTEGER, retired_from INTEGER, successor TEXT, announced TEXT,
+    PRIMARY KEY (agent_type, contract));
+DROP VIEW coord_v1_agent_types;
+CREATE VIEW coord_v1_agent_types AS
+SELECT agent_type, owner, contact, purpose, tools, first_seen_at, call_depth, called_runs, mcp_servers FROM agent_type;
+DROP VIEW coord_v1_agents;
+CREATE VIEW coord_v1_agents AS
+SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM agent_instance;
+CREATE VIEW coord_v1_agent_contracts AS
+SELECT c.agent_type, c.contract, s.input_schema, s.output_schema, s.last_seen_at AS announced_at, d.deprecated_from, d.retired_from, d.successor
+FROM agent_contract c
+LEFT JOIN contract_deprecation d ON d.agent_type = c.agent_type AND d.contract = c.contract
+LEFT JOIN contract_schema s ON s.agent_type = c.agent_type AND s.contract = c.contract AND s.hash = (
+    SELECT l.hash FROM contract_schema l WHERE l.agent_type = c.agent_type AND l.contract = c.contract
+    ORDER BY l.last_seen_at DESC, l.first_seen_at DESC, l.hash LIMIT 1);
+
+INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
+VALUES ('20261229100000_Registry', '10.0.15');

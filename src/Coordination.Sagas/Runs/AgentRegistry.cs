@@ -1,12 +1,15 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Registry;
 using MassTransit;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Records the agent types for plan validation. A type stays registered while its workers are unavailable, and its work waits.</summary>
-internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
+internal sealed class AgentRegistry(SqlDialect sql, ILogger<AgentRegistry> logger) : IConsumer<AgentAnnounced>
 {
     // An instance is a process. After a day without announcements it is not expected to return under the same name.
     private const long ForgetAfterMs = 24 * 60 * 60 * 1_000L;
@@ -20,16 +23,21 @@ internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
     private readonly string calls =
         $"UPDATE {sql.Table("agent_type")} SET call_depth = @depth, called_runs = @runs WHERE agent_type = @type "
         + "AND (call_depth IS DISTINCT FROM @depth OR called_runs IS DISTINCT FROM @runs)";
+    private readonly string servers =
+        $"UPDATE {sql.Table("agent_type")} SET mcp_servers = @servers WHERE agent_type = @type AND mcp_servers IS DISTINCT FROM @servers";
     private readonly string contract =
         $"INSERT INTO {sql.Table("agent_contract")} (agent_type, contract) VALUES (@type, @contract) ON CONFLICT (agent_type, contract) DO NOTHING";
     private readonly string instance =
-        $"INSERT INTO {sql.Table("agent_instance")} (agent_type, instance, build, contracts, compensates, last_seen_at) "
-        + $"VALUES (@type, @instance, @build, @contracts, @compensates, {sql.Now}) ON CONFLICT (agent_type, instance) DO UPDATE SET "
-        + "build = excluded.build, contracts = excluded.contracts, compensates = excluded.compensates, last_seen_at = excluded.last_seen_at";
+        $"INSERT INTO {sql.Table("agent_instance")} (agent_type, instance, build, contracts, compensates, interval_ms, last_seen_at) "
+        + $"VALUES (@type, @instance, @build, @contracts, @compensates, @interval, {sql.Now}) ON CONFLICT (agent_type, instance) DO UPDATE SET "
+        + "build = excluded.build, contracts = excluded.contracts, compensates = excluded.compensates, "
+        + "interval_ms = excluded.interval_ms, last_seen_at = excluded.last_seen_at";
     private readonly string forget =
         $"DELETE FROM {sql.Table("agent_instance")} WHERE agent_type = @type AND last_seen_at < {sql.NowPlus("@ago")}";
 
-    public Task Consume(ConsumeContext<AgentAnnounced> context)
+    private readonly ContractStore store = new(sql);
+
+    public async Task Consume(ConsumeContext<AgentAnnounced> context)
     {
         if (!context.TryGetPayload<IUnitOfWork>(out var work))
             throw new InvalidOperationException("The registry needs a unit of work: host it with AddRuns.");
@@ -65,7 +73,20 @@ internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
                     ("runs", limits.Runs, ColumnKind.Int32)
                 )
             );
-        foreach (var spoken in agent.Contracts)
+        if (agent.McpServers is { } mcp)
+            work.Execute(
+                new Statement(
+                    servers,
+                    ("type", agent.AgentType, ColumnKind.Text),
+                    (
+                        "servers",
+                        mcp.Count == 0 ? null : JsonSerializer.Serialize(mcp, RunJson.Default.IReadOnlyListAnnouncedMcpServer),
+                        ColumnKind.Text
+                    )
+                )
+            );
+        // A deprecated contract is known, even if its last worker stopped before the registry existed.
+        foreach (var spoken in agent.Contracts.Union((agent.Deprecations ?? []).Select(one => one.Contract), StringComparer.Ordinal))
             work.Execute(new Statement(contract, ("type", agent.AgentType, ColumnKind.Text), ("contract", spoken, ColumnKind.Text)));
         work.Execute(
             new Statement(
@@ -74,10 +95,20 @@ internal sealed class AgentRegistry(SqlDialect sql) : IConsumer<AgentAnnounced>
                 ("instance", agent.Instance, ColumnKind.Text),
                 ("build", agent.Build, ColumnKind.Text),
                 ("contracts", contracts, ColumnKind.Text),
-                ("compensates", agent.Compensates, ColumnKind.Bool)
+                ("compensates", agent.Compensates, ColumnKind.Bool),
+                ("interval", agent.IntervalMs, ColumnKind.Int64)
             )
         );
         work.Execute(new Statement(forget, ("type", agent.AgentType, ColumnKind.Text), ("ago", -ForgetAfterMs, ColumnKind.Int64)));
-        return Task.CompletedTask;
+        foreach (var deprecation in agent.Deprecations ?? [])
+            store.Announce(work, agent.AgentType, deprecation);
+        foreach (var (name, schemas) in agent.Schemas ?? ReadOnlyDictionary<string, ContractSchemas>.Empty)
+        {
+            if (
+                await store.AnnounceAsync(work, new(agent.AgentType, name), schemas, agent.Build, context.CancellationToken) is
+                { Count: > 0 } changes
+            )
+                logger.SchemaChanged(agent.AgentType, agent.Build, name, string.Join("; ", changes));
+        }
     }
 }

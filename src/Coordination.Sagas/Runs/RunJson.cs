@@ -27,6 +27,7 @@ namespace Coordination.Sagas.Runs;
 [JsonSerializable(typeof(IReadOnlyList<string>))]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
 [JsonSerializable(typeof(IReadOnlyList<Problem>))]
+[JsonSerializable(typeof(IReadOnlyList<AnnouncedMcpServer>))]
 internal sealed partial class RunJson : JsonSerializerContext
 {
     /// <summary>The name of a status in rows, views and messages, for example <c>retry-wait</c>.</summary>

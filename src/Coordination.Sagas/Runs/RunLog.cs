@@ -24,6 +24,13 @@ internal static partial class RunLog
     )]
     public static partial void RunJoined(this ILogger logger, Guid runId, Guid joined, string scope);
 
+    [LoggerMessage(
+        4140,
+        LogLevel.Warning,
+        "Build {Build} of agent type {AgentType} changed the schema of contract {Contract} without a new version: {Changes}"
+    )]
+    public static partial void SchemaChanged(this ILogger logger, string agentType, string build, string contract, string changes);
+
     [LoggerMessage(4105, LogLevel.Debug, "{Message} had no effect on run {RunId}, {Reason}: {Detail}")]
     public static partial void MessageWithoutEffect(this ILogger logger, string message, Guid runId, string reason, string? detail);
 }

@@ -91,6 +91,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         {
             type.ToTable("agent_type");
             type.HasKey(x => x.AgentType);
+            type.Property<string?>("McpServers");
         });
         model.Entity<AgentContractRecord>(contract =>
         {
@@ -111,6 +112,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         {
             instance.ToTable("agent_instance");
             instance.HasKey(x => new { x.AgentType, x.Instance });
+            instance.Property<long?>("IntervalMs");
         });
     }
 }

@@ -85,7 +85,10 @@ public static class RunsRegistration
             Wire.RegistryEndpoint,
             (context, endpoint) =>
             {
-                var registry = new AgentRegistry(context.GetRequiredService<IUnitOfWorkFactory>().Dialect);
+                var registry = new AgentRegistry(
+                    context.GetRequiredService<IUnitOfWorkFactory>().Dialect,
+                    context.GetRequiredService<ILogger<AgentRegistry>>()
+                );
                 endpoint.Consumer(() => registry);
             },
             concurrentMessageLimit: 1

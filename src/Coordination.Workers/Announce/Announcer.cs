@@ -81,6 +81,12 @@ internal sealed class Announcer(
                         : agent.Options.Tools.ToDictionary(tool => tool.Key, tool => EnumNames.Of(tool.Value), StringComparer.Ordinal),
                 // Empty limits are sent explicitly, because an earlier version of the agent may have announced some.
                 Calls = agent.Options.Calls ?? new CallLimits(),
+                IntervalMs = Math.Max(1, (long)Interval.TotalMilliseconds),
+                Schemas = agent.Adapter.Schemas is { } schemas and not { Input: null, Output: null }
+                    ? new Dictionary<string, ContractSchemas>(StringComparer.Ordinal) { [agent.Contract] = schemas }
+                    : null,
+                Deprecations = agent.Options.Deprecations.Count == 0 ? null : [.. agent.Options.Deprecations],
+                McpServers = [.. agent.Options.McpServers],
             };
             work.Send(ContractOutgoing.To(Wire.RegistryEndpoint, message, envelope) with { Mandatory = mandatory });
         }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Workers;
@@ -8,6 +9,9 @@ namespace Coordination.Workers;
 internal abstract class AgentAdapter
 {
     public abstract bool Compensates { get; }
+
+    /// <summary>The schemas to announce; null if the adapter has no input and output types.</summary>
+    public virtual ContractSchemas? Schemas => null;
 
     public abstract Task<JsonElement> ExecuteAsync(
         IServiceProvider services,
@@ -51,6 +55,9 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     where TAgent : class, IAgent<TInput, TOutput>
 {
     public override bool Compensates => typeof(TAgent).IsAssignableTo(typeof(ICompensatingAgent<TInput, TOutput>));
+
+    public override ContractSchemas Schemas =>
+        field ??= new() { Input = AnnouncedSchema.Of(typeof(TInput)), Output = AnnouncedSchema.Of(typeof(TOutput)) };
 
     public override async Task<JsonElement> ExecuteAsync(
         IServiceProvider services,

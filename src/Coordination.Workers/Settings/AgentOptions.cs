@@ -80,4 +80,34 @@ public sealed class AgentOptions
 
     /// <summary>Documents the agent's side effects: up to 100 tools by name. The worker does not refuse tools that are not listed.</summary>
     public IDictionary<string, EffectClass> Tools { get; } = new Dictionary<string, EffectClass>(StringComparer.Ordinal);
+
+    /// <summary>The pinned MCP servers that the agent announces to the registry.</summary>
+    internal IList<AnnouncedMcpServer> McpServers { get; } = [];
+
+    internal IList<ContractDeprecation> Deprecations { get; } = [];
+
+    /// <summary>
+    /// Deprecates a contract of this agent type: the one of this worker, or an earlier one. Removing the call does not withdraw the deprecation; an
+    /// operator does that with <c>coordination contracts restore</c>.
+    /// </summary>
+    /// <param name="contract">For example <c>refund.v1</c>.</param>
+    /// <param name="retiresOn">The day from whose start, in UTC, hosts reject plans that need the contract. If null, they keep accepting them.</param>
+    /// <param name="successor">The contract to use instead, which each rejection names.</param>
+    /// <exception cref="ArgumentException">A name is not a contract id, the date is out of range, or the contract is deprecated twice.</exception>
+    public void Deprecate(string contract, DateOnly? retiresOn = null, string? successor = null)
+    {
+        ArgumentNullException.ThrowIfNull(contract);
+        var deprecation = new ContractDeprecation
+        {
+            Contract = contract,
+            RetiresOn = retiresOn is { } day ? Client.Deprecations.DayOf(day) : null,
+            Successor = successor,
+        };
+        if (Client.Deprecations.Fault([.. Deprecations, deprecation]) is { } fault)
+        {
+            throw new ArgumentException($"The contract '{contract}' cannot be deprecated: {fault}", nameof(contract));
+        }
+
+        Deprecations.Add(deprecation);
+    }
 }

@@ -63,6 +63,10 @@ namespace Coordination.Sagas.Migrations.Postgres
                         .HasColumnType("text")
                         .HasColumnName("contracts");
 
+                    b.Property<long?>("IntervalMs")
+                        .HasColumnType("bigint")
+                        .HasColumnName("interval_ms");
+
                     b.Property<DateTimeOffset>("LastSeenAt")
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("last_seen_at");
@@ -154,6 +158,10 @@ namespace Coordination.Sagas.Migrations.Postgres
                     b.Property<DateTimeOffset>("FirstSeenAt")
                         .HasColumnType("timestamp with time zone")
                         .HasColumnName("first_seen_at");
+
+                    b.Property<string>("McpServers")
+                        .HasColumnType("text")
+                        .HasColumnName("mcp_servers");
 
                     b.Property<string>("Owner")
                         .HasColumnType("text")

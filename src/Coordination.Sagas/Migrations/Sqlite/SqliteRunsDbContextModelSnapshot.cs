@@ -57,6 +57,10 @@ namespace Coordination.Sagas.Migrations.Sqlite
                         .HasColumnType("TEXT")
                         .HasColumnName("contracts");
 
+                    b.Property<long?>("IntervalMs")
+                        .HasColumnType("INTEGER")
+                        .HasColumnName("interval_ms");
+
                     b.Property<long>("LastSeenAt")
                         .HasColumnType("INTEGER")
                         .HasColumnName("last_seen_at");
@@ -148,6 +152,10 @@ namespace Coordination.Sagas.Migrations.Sqlite
                     b.Property<long>("FirstSeenAt")
                         .HasColumnType("INTEGER")
                         .HasColumnName("first_seen_at");
+
+                    b.Property<string>("McpServers")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("mcp_servers");
 
                     b.Property<string>("Owner")
                         .HasColumnType("TEXT")

@@ -1,0 +1,95 @@
+using System.Text.Json;
+
+namespace Coordination.Contracts.V1;
+
+/// <summary>An agent type is there: sent when a worker starts and with each heartbeat.</summary>
+[Contract("agent.announced", 1, 4)]
+public sealed record AgentAnnounced
+{
+    public required string AgentType { get; init; }
+
+    /// <summary>This process, for example <c>host:pid:random</c>.</summary>
+    public required string Instance { get; init; }
+    public required string Build { get; init; }
+
+    /// <summary>Contracts it understands, for example <c>refund.v1</c>.</summary>
+    public required IReadOnlyList<string> Contracts { get; init; }
+
+    /// <summary>Whether it can undo what it did.</summary>
+    public required bool Compensates { get; init; }
+
+    /// <summary>
+    /// Whether it takes orders by claims in the shared database, as workers of the library do: what nobody has taken waits for as long as its run then.
+    /// Absent: no. Since 1.1.
+    /// </summary>
+    public bool? Claims { get; init; }
+
+    /// <summary>Who answers for it: a team, 1 to 200 characters. Since 1.2.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Where they are reached, 1 to 200 characters. Since 1.2.</summary>
+    public string? Contact { get; init; }
+
+    /// <summary>What it is for, 1 to 500 characters. Since 1.2.</summary>
+    public string? Purpose { get; init; }
+
+    /// <summary>
+    /// What it may do outside: up to 100 tools by their names, each with its class: <c>irreversible</c>, <c>pure</c>, <c>idempotent</c>, <c>keyed</c> or
+    /// <c>probed</c>. Since 1.2.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Tools { get; init; }
+
+    /// <summary>
+    /// How far its steps may call runs, where the host and the tree's first plan allow less. Without members: no further than these. Absent: what was said
+    /// before holds. Since 1.3.
+    /// </summary>
+    public CallLimits? Calls { get; init; }
+
+    /// <summary>The time between two announcements of this instance, in milliseconds, at most 1 hour. Since 1.4.</summary>
+    public long? IntervalMs { get; init; }
+
+    /// <summary>The schemas of this instance, by contract. Each key must be listed in <see cref="Contracts"/>. Since 1.4.</summary>
+    public IReadOnlyDictionary<string, ContractSchemas>? Schemas { get; init; }
+
+    /// <summary>Up to 100 deprecated contracts of the agent type. Omitting one does not withdraw its deprecation. Since 1.4.</summary>
+    public IReadOnlyList<ContractDeprecation>? Deprecations { get; init; }
+
+    /// <summary>Up to 20 MCP servers that the agent calls. Absent: the registry keeps the previous list. Since 1.4.</summary>
+    public IReadOnlyList<AnnouncedMcpServer>? McpServers { get; init; }
+}
+
+/// <summary>The JSON Schemas of one contract of an agent.</summary>
+public sealed record ContractSchemas
+{
+    /// <summary>The schema of a step's input, up to 32 KB. Absent: unknown.</summary>
+    public JsonElement? Input { get; init; }
+
+    /// <summary>The schema of a step's output, up to 32 KB. Absent: unknown.</summary>
+    public JsonElement? Output { get; init; }
+}
+
+/// <summary>Declares that a contract of an agent type is deprecated.</summary>
+public sealed record ContractDeprecation
+{
+    /// <summary>For example <c>refund.v1</c>.</summary>
+    public required string Contract { get; init; }
+
+    /// <summary>The day from whose start, in UTC, hosts reject plans that need the contract, for example <c>2027-03-01</c>. Absent: no day is set.</summary>
+    public string? RetiresOn { get; init; }
+
+    /// <summary>The contract to use instead, for example <c>refund.v2</c>.</summary>
+    public string? Successor { get; init; }
+}
+
+/// <summary>An MCP server whose tools an agent has pinned.</summary>
+public sealed record AnnouncedMcpServer
+{
+    /// <summary>1 to 32 characters from a-z, 0-9 and '-'.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The team that is responsible for the server, 1 to 200 characters.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Up to 100 pinned tools by the names that the server gives them, each with its effect class.</summary>
+    public required IReadOnlyDictionary<string, string> Tools { get; init; }
+}

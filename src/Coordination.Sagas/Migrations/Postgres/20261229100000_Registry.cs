@@ -1,0 +1,54 @@
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
+
+namespace Coordination.Sagas.Migrations.Postgres;
+
+/// <summary>The schemas and deprecations of contracts, the MCP servers of agent types, and the announcement interval of instances.</summary>
+[DbContext(typeof(PostgresRunsDbContext))]
+[Migration("20261229100000_Registry")]
+internal sealed class Registry : Migration
+{
+    protected override void Up(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            ALTER TABLE coordination.agent_type ADD COLUMN mcp_servers text;
+            ALTER TABLE coordination.agent_instance ADD COLUMN interval_ms bigint;
+            CREATE TABLE coordination.contract_schema (
+                agent_type text NOT NULL, contract text NOT NULL, hash text NOT NULL, input_schema text, output_schema text, build text NOT NULL,
+                first_seen_at timestamp with time zone NOT NULL, last_seen_at timestamp with time zone NOT NULL, accepted_at timestamp with time zone,
+                PRIMARY KEY (agent_type, contract, hash));
+            CREATE TABLE coordination.contract_deprecation (
+                agent_type text NOT NULL, contract text NOT NULL, deprecated_from timestamp with time zone, retired_from timestamp with time zone, successor text, announced text,
+                PRIMARY KEY (agent_type, contract));
+            CREATE OR REPLACE VIEW coordination.coord_v1_agent_types AS
+            SELECT agent_type, owner, contact, purpose, tools, first_seen_at, call_depth, called_runs, mcp_servers FROM coordination.agent_type;
+            CREATE OR REPLACE VIEW coordination.coord_v1_agents AS
+            SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM coordination.agent_instance;
+            CREATE VIEW coordination.coord_v1_agent_contracts AS
+            SELECT c.agent_type, c.contract, s.input_schema, s.output_schema, s.last_seen_at AS announced_at, d.deprecated_from, d.retired_from, d.successor
+            FROM coordination.agent_contract c
+            LEFT JOIN coordination.contract_deprecation d ON d.agent_type = c.agent_type AND d.contract = c.contract
+            LEFT JOIN coordination.contract_schema s ON s.agent_type = c.agent_type AND s.contract = c.contract AND s.hash = (
+                SELECT l.hash FROM coordination.contract_schema l WHERE l.agent_type = c.agent_type AND l.contract = c.contract
+                ORDER BY l.last_seen_at DESC, l.first_seen_at DESC, l.hash LIMIT 1);
+            """
+        );
+
+    protected override void Down(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            DROP VIEW coordination.coord_v1_agent_contracts;
+            DROP VIEW coordination.coord_v1_agents;
+            DROP VIEW coordination.coord_v1_agent_types;
+            DROP TABLE coordination.contract_deprecation;
+            DROP TABLE coordination.contract_schema;
+            ALTER TABLE coordination.agent_instance DROP COLUMN interval_ms;
+            ALTER TABLE coordination.agent_type DROP COLUMN mcp_servers;
+            CREATE VIEW coordination.coord_v1_agents AS
+            SELECT agent_type, instance, build, contracts, compensates, last_seen_at FROM coordination.agent_instance;
+            CREATE VIEW coordination.coord_v1_agent_types AS
+            SELECT agent_type, owner, contact, purpose, tools, first_seen_at, call_depth, called_runs FROM coordination.agent_type;
+            """
+        );
+}
