@@ -21,7 +21,10 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
     public string Hash =>
         Convert.ToHexStringLower(SHA256.HashData([.. CanonicalJson.Of(input), (byte)' ', .. CanonicalJson.Of(output)]))[..16];
 
-    public static SchemaPair Parse(string? input, string? output) => new(Parse(input), Parse(output));
+    public static SchemaPair Parse(string? input, string? output) => new(Read(input), Read(output));
+
+    /// <summary>Parses a stored schema. Returns null if there is none.</summary>
+    public static JsonElement? Read(string? json) => json is null ? null : UntrustedJson.Parse(Encoding.UTF8.GetBytes(json));
 
     /// <summary>Describes each change since an earlier pair.</summary>
     public IReadOnlyList<string> ChangesSince(SchemaPair earlier) =>
@@ -30,8 +33,6 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
             .. SchemaChanges.Between(earlier.output, output, "field").Select(change => $"output: {change}"),
         ];
 
-    private static JsonElement? Parse(string? json) => json is null ? null : UntrustedJson.Parse(Encoding.UTF8.GetBytes(json));
-
     private static JsonElement Normal(JsonElement? schema) =>
         schema is { } known ? JsonSerializer.SerializeToElement(Schema(known)) : default;
 
@@ -39,26 +40,44 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
         schema.ValueKind switch
         {
             JsonValueKind.Array => new JsonArray([.. schema.EnumerateArray().Select(Schema)]),
-            JsonValueKind.Object => Members(schema, Keyword, except: Annotations),
+            JsonValueKind.Object => Members(schema.EnumerateObject().Where(member => !SaysNothing(member)), Keyword),
             _ => Copy(schema),
         };
 
     private static JsonNode? Keyword(string keyword, JsonElement value) =>
         value.ValueKind switch
         {
-            JsonValueKind.Array when Sets.Contains(keyword) => new JsonArray([
-                .. value.EnumerateArray().OrderBy(item => item.GetRawText(), StringComparer.Ordinal).Select(Copy),
-            ]),
-            JsonValueKind.Object when SchemasByName.Contains(keyword) => Members(value, (_, member) => Schema(member), except: []),
+            JsonValueKind.Array when Sets.Contains(keyword) => Set(value) is var set && keyword == "type" && set.Count == 1
+                ? set[0]
+                : new JsonArray([.. set]),
+            JsonValueKind.Object when SchemasByName.Contains(keyword) => Members(value.EnumerateObject(), (_, member) => Schema(member)),
             _ => Data.Contains(keyword) ? Copy(value) : Schema(value),
         };
 
-    private static JsonObject Members(JsonElement value, Func<string, JsonElement, JsonNode?> convert, string[] except)
+    private static bool SaysNothing(JsonProperty member) =>
+        member switch
+        {
+            { Name: "properties", Value.ValueKind: JsonValueKind.Object } => member.Value.GetPropertyCount() == 0,
+            { Name: "required", Value.ValueKind: JsonValueKind.Array } => member.Value.GetArrayLength() == 0,
+            _ => Annotations.Contains(member.Name),
+        };
+
+    private static List<JsonNode?> Set(JsonElement values) =>
+        [
+            .. values
+                .EnumerateArray()
+                .Select(value => Encoding.UTF8.GetString(CanonicalJson.Of(value)))
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+                .Select(json => JsonNode.Parse(json)),
+        ];
+
+    private static JsonObject Members(IEnumerable<JsonProperty> members, Func<string, JsonElement, JsonNode?> convert)
     {
-        var members = new JsonObject();
-        foreach (var member in value.EnumerateObject().Where(member => !except.Contains(member.Name)))
-            members[member.Name] = convert(member.Name, member.Value);
-        return members;
+        var converted = new JsonObject();
+        foreach (var member in members)
+            converted[member.Name] = convert(member.Name, member.Value);
+        return converted;
     }
 
     private static JsonNode? Copy(JsonElement value) => JsonNode.Parse(value.GetRawText());

@@ -20,32 +20,6 @@ internal sealed class NameOptions(string what)
 
     public Option<string?> Note { get; } = new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 
-    /// <summary>Makes a command report what the library refuses with the matching exit code.</summary>
-    public static Command Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task> body)
-    {
-        Invocation.Attach(
-            command,
-            terminal,
-            async (invocation, cancellationToken) =>
-            {
-                try
-                {
-                    await body(invocation, cancellationToken);
-                    return ExitCode.Ok;
-                }
-                catch (Monitor.Refusal refusal)
-                {
-                    var code =
-                        refusal.Status == System.Net.HttpStatusCode.NotFound ? ExitCode.NotFound
-                        : refusal.Problems is null ? ExitCode.Failed
-                        : ExitCode.Usage;
-                    throw new CommandFailure(code, refusal.Detail ?? $"{refusal.Title}.", inner: refusal);
-                }
-            }
-        );
-        return command;
-    }
-
     public (string Tenant, string Name) Key(Invocation invocation) =>
         LockNames.Fault(invocation.Arguments.GetValue(Name)) is { } fault
             ? throw new CommandFailure(ExitCode.Usage, $"The {what}'s name is invalid: {fault}.")

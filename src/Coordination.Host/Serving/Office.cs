@@ -40,6 +40,10 @@ internal sealed class Office : IAsyncDisposable
 
     public LockDesk LockDesk => services.GetRequiredService<LockDesk>();
 
+    public ContractReads Contracts => services.GetRequiredService<ContractReads>();
+
+    public ContractDesk ContractDesk => services.GetRequiredService<ContractDesk>();
+
     public IUnitOfWorkFactory Units => services.GetRequiredService<IUnitOfWorkFactory>();
 
     public KnownStops KnownStops => services.GetRequiredService<KnownStops>();

@@ -40,6 +40,7 @@ public static class MonitorEndpoints
         api.MapAgent();
         api.MapBackend();
         api.MapLock();
+        api.MapContract();
         api.MapRecord();
         api.MapFigure();
         api.MapSpend();

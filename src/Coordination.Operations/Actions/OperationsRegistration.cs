@@ -20,6 +20,8 @@ internal static class OperationsRegistration
         services.AddSingleton<LockReads>();
         services.AddSingleton<RecordReads>();
         services.AddSingleton<LockDesk>();
+        services.AddSingleton<ContractReads>();
+        services.AddSingleton<ContractDesk>();
         services.AddSingleton<AnswerClaims>();
         services.AddSingleton<OperationStore>();
         services.TryAddSingleton<TenantReads>();

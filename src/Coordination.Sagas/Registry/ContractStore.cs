@@ -9,6 +9,9 @@ internal readonly record struct ContractKey(string AgentType, string Contract);
 /// <summary>Writes the schemas and deprecations of contracts, for announcements and for operators.</summary>
 internal sealed class ContractStore(SqlDialect sql)
 {
+    /// <summary>A schema belongs to a live worker for this long after its last announcement.</summary>
+    public const long LiveForMs = 90_000;
+
     /// <summary>How many schemas of a contract are kept, besides the one that was accepted last.</summary>
     private const int MostSchemas = 10;
     private const string OfContract = "agent_type = @type AND contract = @contract";
@@ -92,6 +95,21 @@ internal sealed class ContractStore(SqlDialect sql)
                 ("retired", retiredFrom, ColumnKind.Time),
                 ("successor", successor, ColumnKind.Text),
                 ("announced", null, ColumnKind.Text)
+            )
+        );
+
+    /// <summary>Retires a contract now, unless it is retired already. Without a successor it keeps the one that it has.</summary>
+    public void Retire(IUnitOfWork work, ContractKey key, string? successor) =>
+        work.Execute(
+            Of(
+                key,
+                $"""
+                INSERT INTO {deprecations} AS d (agent_type, contract, deprecated_from, retired_from, successor)
+                VALUES (@type, @contract, {sql.Now}, {sql.Now}, @successor) ON CONFLICT (agent_type, contract) DO UPDATE SET
+                  deprecated_from = COALESCE(d.deprecated_from, excluded.deprecated_from), successor = COALESCE(excluded.successor, d.successor),
+                  retired_from = CASE WHEN d.retired_from < excluded.retired_from THEN d.retired_from ELSE excluded.retired_from END
+                """,
+                ("successor", successor, ColumnKind.Text)
             )
         );
 

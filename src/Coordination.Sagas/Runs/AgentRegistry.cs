@@ -85,8 +85,7 @@ internal sealed class AgentRegistry(SqlDialect sql, ILogger<AgentRegistry> logge
                     )
                 )
             );
-        // A deprecated contract is known, even if its last worker stopped before the registry existed.
-        foreach (var spoken in agent.Contracts.Union((agent.Deprecations ?? []).Select(one => one.Contract), StringComparer.Ordinal))
+        foreach (var spoken in agent.Contracts)
             work.Execute(new Statement(contract, ("type", agent.AgentType, ColumnKind.Text), ("contract", spoken, ColumnKind.Text)));
         work.Execute(
             new Statement(

@@ -1,6 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Registry;
 
 namespace Coordination.Sagas.Runs;
 
@@ -20,8 +21,8 @@ internal abstract record SubmissionVerdict
     internal sealed record Reject(List<Problem> Problems) : SubmissionVerdict;
 }
 
-/// <summary>Checks a submission's sender, plan, tenant, locks, run tree and business scope. It writes nothing.</summary>
-internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams teams, DatabaseClock clock)
+/// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree and business scope. It writes nothing.</summary>
+internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams teams, KnownContracts contracts, DatabaseClock clock)
 {
     // The submission, the command and the reply each use one hop, and a message that arrives with none left is refused.
     private const int MinimumHops = 3;
@@ -40,6 +41,8 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
         var isPlanInvalid = problems.Count > 0;
         if (!isPlanInvalid)
             problems.AddRange(await OfOtherTenantsAsync(submission.Plan, cause.Tenant, token));
+        if (problems.Count == 0)
+            problems.AddRange((await contracts.GetAsync(token)).Problems(submission.Plan));
         if (!isPlanInvalid && LockNames.AreUsed(submission.Plan))
             problems.AddRange(new LockCheck(parent?.Holder, team?.Login, (await teams.GetAsync(token)).Values).Problems(submission.Plan));
         if (

@@ -4,6 +4,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Registry;
 using MassTransit;
 using Microsoft.Extensions.Logging;
 
@@ -40,13 +41,14 @@ public sealed class RunDriver
         EndsHere ends,
         StopReach reach,
         KnownTeams teams,
+        KnownContracts contracts,
         Func<double> jitter,
         ILogger<RunDriver> logger
     )
     {
         (this.limits, this.store, this.mail, this.clock) = (limits, store, mail, clock);
         (this.metrics, this.reach, this.teams, this.jitter, this.logger) = (metrics, reach, teams, jitter, logger);
-        admission = new RunAdmission(limits, store, teams, clock);
+        admission = new RunAdmission(limits, store, teams, contracts, clock);
         this.attempts = new RunAttempts(store, attempts, window, clock);
         writer = new RunWriter(store, mail, this.attempts, attempts, metrics, ends, logger);
     }

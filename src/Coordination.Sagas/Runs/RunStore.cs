@@ -57,7 +57,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
         return met = new KnownAgents(announced, [.. options.AgentTypes, .. localAgentTypes()]);
     }
 
-    /// <summary>The contracts that agents of a type have announced.</summary>
+    /// <summary>The contracts that agents of a type have announced, except retired ones.</summary>
     public async ValueTask<IReadOnlyList<string>> ContractsOfAsync(
         IUnitOfWork work,
         string agentType,
@@ -65,7 +65,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
     ) =>
         await work.QueryAsync(
             new Statement(
-                $"SELECT contract FROM {sql.Table("agent_contract")} WHERE agent_type = @type",
+                $"SELECT contract FROM {sql.Table("agent_contract")} WHERE agent_type = @type AND contract NOT IN "
+                    + $"(SELECT contract FROM {sql.Table("contract_deprecation")} WHERE agent_type = @type AND retired_from <= {sql.Now})",
                 ("type", agentType, ColumnKind.Text)
             ),
             row => row.GetString(0),

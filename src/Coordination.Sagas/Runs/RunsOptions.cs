@@ -70,6 +70,12 @@ public sealed class RunsOptions
     /// <summary>What happens when agent types keep submitting runs to each other, paying for models without any effect or human input.</summary>
     public LoopPolicy Loops { get; set; } = LoopPolicy.Warn;
 
+    /// <summary>
+    /// Rejects plans that may use a contract whose schema a live worker has changed without a new version, until an operator accepts the change. Off: the
+    /// change is only shown and logged.
+    /// </summary>
+    public bool StrictSchemas { get; set; }
+
     /// <summary>How many messages of runs are handled at the same time, 1 to 1,000.</summary>
     public int Concurrency { get; set; } = 64;
 

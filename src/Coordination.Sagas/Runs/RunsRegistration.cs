@@ -1,6 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
 using Coordination.Sagas.Locks;
+using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -43,6 +44,7 @@ public static class RunsRegistration
             services.GetRequiredService<TimeProvider>()
         ));
         builder.Services.AddSingleton<CommandWindow>();
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<KnownContracts>(services, settings.StrictSchemas));
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),
             new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true)),
@@ -59,6 +61,7 @@ public static class RunsRegistration
             services.GetRequiredService<EndsHere>(),
             services.GetRequiredService<StopReach>(),
             services.GetRequiredService<KnownTeams>(),
+            services.GetRequiredService<KnownContracts>(),
             Random.Shared.NextDouble,
             services.GetRequiredService<ILogger<RunDriver>>()
         ));

@@ -9,45 +9,19 @@ internal sealed class KnownTeams(TeamStore store, TimeProvider time) : IDisposab
     /// <summary>The shorter cache lifetime for an unknown login, whose team may have just been created.</summary>
     private static readonly TimeSpan JustRead = TimeSpan.FromMilliseconds(100);
 
-    private readonly SemaphoreSlim reading = new(1, 1);
-    private volatile Known? known;
+    private readonly Cached<IReadOnlyDictionary<string, Team>> byLogin = new(
+        async token => (await store.ListAsync(token).ConfigureAwait(false)).ToDictionary(team => team.Login, StringComparer.Ordinal),
+        time
+    );
 
     /// <summary>Returns the team of a broker user or database role, or null if there is none.</summary>
     public async ValueTask<Team?> FindAsync(string login, CancellationToken cancellationToken) =>
         (await GetAsync(cancellationToken).ConfigureAwait(false)).GetValueOrDefault(login)
-        ?? (await ReadAsync(JustRead, cancellationToken).ConfigureAwait(false)).GetValueOrDefault(login);
+        ?? (await byLogin.GetAsync(JustRead, cancellationToken).ConfigureAwait(false)).GetValueOrDefault(login);
 
     /// <summary>Returns all teams by login.</summary>
-    public async ValueTask<IReadOnlyDictionary<string, Team>> GetAsync(CancellationToken cancellationToken) =>
-        known is { } teams && time.GetElapsedTime(teams.ReadAt) < Fresh
-            ? teams.ByLogin
-            : await ReadAsync(Fresh, cancellationToken).ConfigureAwait(false);
+    public ValueTask<IReadOnlyDictionary<string, Team>> GetAsync(CancellationToken cancellationToken) =>
+        byLogin.GetAsync(Fresh, cancellationToken);
 
-    /// <summary>Reloads the teams, unless the cache is younger than the given age or another caller has just reloaded it.</summary>
-    private async Task<IReadOnlyDictionary<string, Team>> ReadAsync(TimeSpan old, CancellationToken cancellationToken)
-    {
-        var called = time.GetTimestamp();
-        await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            if (known is { } teams && time.GetElapsedTime(teams.ReadAt, called) < old)
-            {
-                return teams.ByLogin;
-            }
-
-            var asked = time.GetTimestamp();
-            var read = await store.ListAsync(cancellationToken).ConfigureAwait(false);
-            var found = new Known(read.ToDictionary(team => team.Login, StringComparer.Ordinal), asked);
-            known = found;
-            return found.ByLogin;
-        }
-        finally
-        {
-            reading.Release();
-        }
-    }
-
-    public void Dispose() => reading.Dispose();
-
-    private sealed record Known(IReadOnlyDictionary<string, Team> ByLogin, long ReadAt);
+    public void Dispose() => byLogin.Dispose();
 }

@@ -42,6 +42,7 @@ internal static class Places
         new("all dead letters", _ => "/dead-letters/all", "All dead letters", "The order has no amount"),
         new("a dead letter", world => $"/dead-letters/m/{world.Letter}", "Dead letter", "The order has no amount"),
         new("agents", _ => "/agents", "Agents", "researcher"),
+        new("contracts", _ => "/contracts", "Contracts", "coder.v1"),
         new("an agent", _ => "/agents/coder", "coder", "Workers"),
         new("backends", _ => "/backends", "Models and providers", "rates of the last minute or two"),
         new("locks", _ => "/locks", "Locks", "Nothing holds or waits for a lock"),

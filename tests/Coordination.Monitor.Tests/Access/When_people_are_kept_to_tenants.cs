@@ -27,6 +27,8 @@ public abstract class When_people_are_kept_to_tenants
         "spend",
         "budgets",
         "backends",
+        "contracts",
+        "contracts/schemas",
         "flow",
         "operations",
         "stops",

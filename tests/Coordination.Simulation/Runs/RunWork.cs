@@ -4,6 +4,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -109,6 +110,7 @@ internal sealed class RunWork
         services.AddSingleton<KnownStops>();
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownContracts>(provider, options.StrictSchemas));
         services.AddSingleton(provider => new RunDriver(
             options.ToLimits(),
             new RunStore(provider.GetRequiredService<IUnitOfWorkFactory>().Dialect, options, () => []),
@@ -125,6 +127,7 @@ internal sealed class RunWork
             provider.GetRequiredService<EndsHere>(),
             provider.GetRequiredService<StopReach>(),
             provider.GetRequiredService<KnownTeams>(),
+            provider.GetRequiredService<KnownContracts>(),
             node.World.Dice.Fraction,
             NullLogger<RunDriver>.Instance
         ));

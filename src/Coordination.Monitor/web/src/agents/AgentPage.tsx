@@ -1,7 +1,8 @@
 import { Link } from 'wouter'
 import { queryString } from '../api/client'
 import { still, useApi } from '../api/queries'
-import type { AgentList, LeftSteps, RunFacets } from '../api/types'
+import type { AgentList, ContractList, LeftSteps, RunFacets } from '../api/types'
+import { Contracts } from '../contracts/Contracts'
 import { OverTime } from '../figures/OverTime'
 import { agentCharts } from '../figures/parts'
 import { useParsed } from '../runs/QueryBar'
@@ -23,6 +24,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
   const type = decodeURIComponent(params.type ?? '')
   const query = useApi<AgentList>('agents', '/agents')
   const left = useApi<LeftSteps>('agents', `/agents/${encodeURIComponent(type)}/left`).data
+  const contracts = useApi<ContractList>('agents', `/contracts${queryString({ agentType: type })}`).data?.rows ?? []
   const parsed = useParsed('')
   const agent = query.data?.rows.find(row => row.agentType === type)
   const stops = useStops()
@@ -151,6 +153,11 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
                       },
                     ]}
                   />
+                </Section>
+              )}
+              {contracts.length > 0 && (
+                <Section title="Contracts" id="its-contracts">
+                  <Contracts rows={contracts} />
                 </Section>
               )}
               <Section title="Workers" id="instances">

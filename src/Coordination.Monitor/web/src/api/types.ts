@@ -1332,3 +1332,30 @@ export interface RecordContent {
   record: RecordRow
   /** The value as text, because parsing would round its numbers. */ json: string
 }
+
+// GET /contracts
+export interface ContractList {
+  rows: ContractView[]
+}
+export interface ContractView {
+  agentType: string
+  contract: string
+  state: 'active' | 'deprecated' | 'retired'
+  owner: string | null
+  deprecatedFrom: Time | null
+  /** From when hosts reject plans that need it. */ retiredFrom: Time | null
+  successor: string | null
+  /** Schemas that nobody has accepted, newest first. */ changes: SchemaChange[]
+}
+export interface SchemaChange {
+  hash: string
+  build: string
+  firstSeenAt: Time
+  lastSeenAt: Time
+  differences: string[]
+}
+// GET /contracts/schemas
+export interface SchemaTexts {
+  input: string | null
+  output: string | null
+}

@@ -51,6 +51,7 @@ const entries: readonly Entry[] = [
     icon: 'agents',
     tabs: [
       { href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' },
+      { href: '/contracts', name: 'Contracts', icon: 'list', key: 'x', also: 'schemas versions deprecated retired' },
       { href: '/backends', name: 'Models and providers', icon: 'bolt', key: 'b', also: 'backends rate limits circuit breakers' },
     ],
   },

@@ -32,6 +32,7 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/dead-letters/:group', page(letters, 'GroupPage')],
   ['/agents', page(agents, 'AgentsPage')],
   ['/agents/:type', page(agents, 'AgentPage')],
+  ['/contracts', page(agents, 'ContractsPage')],
   ['/backends', page(agents, 'BackendsPage')],
   ['/locks', page(locks, 'LocksPage')],
   ['/locks/one', page(locks, 'LockPage')],
