@@ -11,7 +11,7 @@ public sealed record PublishedSchema(string Id, int Minor, JsonNode Schema);
 /// <summary>Whether the contracts in the code keep what was published. Each sentence names contract, member and rule.</summary>
 public static class ContractGate
 {
-    private const string HowToAccept = "dotnet build tests/Coordination.Contracts.Gate -p:AcceptContractChanges=true";
+    internal const string HowToAccept = "dotnet build tests/Coordination.Contracts.Gate -p:AcceptContractChanges=true";
 
     public static IReadOnlyList<string> Check(IReadOnlyList<CurrentContract> current, IReadOnlyList<PublishedSchema> published)
     {

@@ -44,13 +44,15 @@ public sealed class PublishedContracts(string root)
         }
     }
 
+    internal static string Text(JsonNode content) => content.ToJsonString(Readable).ReplaceLineEndings("\n") + "\n";
+
     private void WriteNew(string folder, CurrentContract contract, JsonNode content)
     {
         var path = Path.Combine(Root, folder, $"{contract.Id}.{contract.Minor}.json");
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         if (!File.Exists(path))
         {
-            File.WriteAllText(path, content.ToJsonString(Readable).ReplaceLineEndings("\n") + "\n");
+            File.WriteAllText(path, Text(content));
         }
     }
 

@@ -14,7 +14,7 @@ public static class SchemaExport
 
     public static JsonObject Of(ContractInfo contract)
     {
-        var body = (JsonObject)ContractJson.Options.GetJsonSchemaAsNode(contract.Type, Exporter);
+        var body = (JsonObject)Of(contract.Type);
         var schema = new JsonObject
         {
             ["$schema"] = "https://json-schema.org/draft/2020-12/schema",
@@ -28,6 +28,8 @@ public static class SchemaExport
 
         return schema;
     }
+
+    internal static JsonNode Of(Type type) => ContractJson.Options.GetJsonSchemaAsNode(type, Exporter);
 
     /// <summary>An optional member is left out, never null: the reader refuses null, so the schema does.</summary>
     private static JsonNode WithoutNull(JsonNode schema)

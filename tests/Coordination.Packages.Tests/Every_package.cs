@@ -72,6 +72,14 @@ public sealed class Every_package(Feed feed)
         ours.Count.ShouldBeGreaterThan(id == "Coordination.Contracts" ? -1 : 0);
     }
 
+    [Fact]
+    public void With_the_contracts_has_their_AsyncAPI_document()
+    {
+        using var package = feed.Open("Coordination.Contracts");
+
+        Encoding.UTF8.GetString(package.Read("asyncapi.json")).ShouldBe(Checkout.Read("docs/reference/asyncapi.json"));
+    }
+
     [Theory]
     [InlineData("Coordination.Monitor", "lib/net10.0/Coordination.Monitor.dll")]
     [InlineData(Feed.Tool, "tools/net10.0/any/Coordination.Monitor.dll")]

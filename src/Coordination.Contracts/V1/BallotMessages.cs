@@ -120,8 +120,8 @@ public sealed record BallotArgument
 }
 
 /// <summary>
-/// A vote. It has no weight and claims no right: both are the electorate's, frozen at opening. Whose it is says the broker's verified user, where the host
-/// names the users of a voter, and the signature, where the tier asks for one.
+/// Casts a vote. Weights and rights come from the electorate, which is frozen at opening. The host authenticates the voter by its verified
+/// broker user, if configured, and by the signature, if the tier requires one.
 /// </summary>
 [Contract("ballot.cast-vote", 1, 0)]
 public sealed record CastVote : IBallotMessage
@@ -183,7 +183,9 @@ public sealed record VoteRefused : IBallotMessage
     public required string Detail { get; init; }
 }
 
-/// <summary>Voting is over. DECIDED is followed by the decision; anything else by what the policy says: the safe option, another round, or people.</summary>
+/// <summary>
+/// Voting has ended. The decision follows DECIDED; otherwise the policy chooses the safe option, another round, or escalation to people.
+/// </summary>
 [Contract("ballot.closed", 1, 0)]
 public sealed record BallotClosed : IBallotMessage
 {

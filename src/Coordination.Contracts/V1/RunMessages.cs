@@ -99,7 +99,8 @@ public sealed record CancelRun : IRunMessage
 }
 
 /// <summary>
-/// Asks to undo what a run has done that ended early and was not undone: doubt about its pivot or a failure of the undoing had stopped that. The run stays as it ended.
+/// Compensates a run that ended early without compensation, because its pivot was in doubt or a compensation failed. The run keeps its
+/// final status.
 /// </summary>
 [Contract("run.undo", 1, 0)]
 public sealed record UndoRun : IRunMessage
@@ -128,7 +129,7 @@ public sealed record RunCompleted : IRunMessage
     public IReadOnlyList<string>? Missing { get; init; }
 }
 
-/// <summary>Terminal: some of the work is done for good, some is missing. Not a success.</summary>
+/// <summary>Terminal: some work is permanently done and some is missing. This is not a success.</summary>
 [Contract("run.partial", 1, 0)]
 public sealed record RunPartial : IRunMessage
 {
@@ -139,7 +140,7 @@ public sealed record RunPartial : IRunMessage
     public required IReadOnlyDictionary<string, JsonElement> Outputs { get; init; }
 }
 
-/// <summary>Terminal: the run failed; what could be undone was undone.</summary>
+/// <summary>Terminal: the run failed and was compensated as far as possible.</summary>
 [Contract("run.failed", 1, 0)]
 public sealed record RunFailed : IRunMessage
 {
@@ -154,7 +155,7 @@ public sealed record RunFailed : IRunMessage
     public required IReadOnlyList<string> NotCompensated { get; init; }
 }
 
-/// <summary>Terminal: the run was cancelled; what could be undone was undone.</summary>
+/// <summary>Terminal: the run was cancelled and compensated as far as possible.</summary>
 [Contract("run.cancelled", 1, 0)]
 public sealed record RunCancelled : IRunMessage
 {
@@ -164,7 +165,7 @@ public sealed record RunCancelled : IRunMessage
     public required IReadOnlyList<string> NotCompensated { get; init; }
 }
 
-/// <summary>Terminal: the run's deadline passed; what could be undone was undone.</summary>
+/// <summary>Terminal: the run missed its deadline and was compensated as far as possible.</summary>
 [Contract("run.expired", 1, 0)]
 public sealed record RunExpired : IRunMessage
 {

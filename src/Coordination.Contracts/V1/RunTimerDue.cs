@@ -1,6 +1,6 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>What became of a ballot a step of a run waits for.</summary>
+/// <summary>Reports the outcome of a ballot that a step awaits.</summary>
 [Contract("run.ballot-decided", 1, 0)]
 public sealed record RunBallotDecided : IRunMessage
 {

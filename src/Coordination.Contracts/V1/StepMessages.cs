@@ -60,7 +60,7 @@ public sealed record StepDecision
     public required string Option { get; init; }
 }
 
-/// <summary>A sign of life with something to show. Never terminal.</summary>
+/// <summary>Reports progress. It never ends an attempt.</summary>
 [Contract("step.progress", 1, 2)]
 public sealed record StepProgress : IStepMessage
 {
@@ -210,11 +210,11 @@ public sealed record CancelStep : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>The saga no longer waits for an answer.</summary>
+    /// <summary>The host no longer waits for a reply.</summary>
     public bool? Force { get; init; }
 }
 
-/// <summary>Asks an agent type to undo a completed step.</summary>
+/// <summary>Commands an agent type to compensate a completed step.</summary>
 [Contract("step.compensate", 1, 1)]
 public sealed record CompensateStep : IStepMessage
 {
@@ -241,7 +241,7 @@ public sealed record CompensateStep : IStepMessage
     public string? FairnessKey { get; init; }
 }
 
-/// <summary>The step is undone.</summary>
+/// <summary>The compensation succeeded.</summary>
 [Contract("step.compensated", 1, 2)]
 public sealed record StepCompensated : IStepMessage
 {
