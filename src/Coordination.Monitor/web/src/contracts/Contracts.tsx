@@ -80,7 +80,7 @@ export const Contracts = ({ rows }: { rows: ContractView[] }) => {
             head: <span className="visually-hidden">Actions</span>,
             align: 'end',
             cell: row => (
-              <div className="row" style={{ justifyContent: 'flex-end' }}>
+              <div className="row" style={{ justifyContent: 'flex-end', flexWrap: 'nowrap' }}>
                 <Button small look="quiet" onClick={() => setShown(row)} data-testid="schemas">
                   Schemas
                 </Button>
