@@ -143,11 +143,10 @@ internal static class AgentsCommand
     private static async Task<IReadOnlyList<AgentRow>> ListAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
     {
         await using var command = database.CreateCommand(
-            "select a.agent_type, a.instance, a.build, a.contracts, a.compensates, a.last_seen_at, a.last_seen_at > now() - $1 as alive, t.owner "
+            "select a.agent_type, a.instance, a.build, a.contracts, a.compensates, a.last_seen_at, now() - a.last_seen_at, t.owner, a.interval_ms "
                 + "from coordination.coord_v1_agents a left join coordination.coord_v1_agent_types t on t.agent_type = a.agent_type "
-                + "order by a.agent_type, alive desc, a.instance"
+                + "order by a.agent_type, a.instance"
         );
-        command.Parameters.Add(new NpgsqlParameter<TimeSpan> { TypedValue = AgentReads.AliveFor });
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         var agents = new List<AgentRow>();
         while (await reader.ReadAsync(cancellationToken))
@@ -160,12 +159,12 @@ internal static class AgentsCommand
                     JsonSerializer.Deserialize<JsonElement>(reader.GetString(3)),
                     reader.GetBoolean(4),
                     reader.GetFieldValue<DateTimeOffset>(5),
-                    reader.GetBoolean(6),
+                    Heartbeats.IsAlive(reader.GetFieldValue<TimeSpan>(6), reader.Long(8)),
                     reader.IsDBNull(7) ? null : reader.GetString(7)
                 )
             );
         }
-        return agents;
+        return [.. agents.GroupBy(agent => agent.AgentType).SelectMany(type => type.OrderByDescending(agent => agent.Alive))];
     }
 
     private sealed record AgentRow(

@@ -46,6 +46,7 @@ internal static class CoordinationCommand
         root.Add(TimersCommand.Build(terminal));
         root.Add(DeadLettersCommand.Build(terminal));
         root.Add(AgentsCommand.Build(terminal));
+        root.Add(RegistryCommand.Build(terminal));
         root.Add(ContractsCommand.Build(terminal));
         root.Add(TeamsCommand.Build(terminal));
         root.Add(OperationsCommand.Build(terminal));

@@ -144,6 +144,7 @@ internal static class HostCommand
         builder.Services.TryAddSingleton<BackendAdmin>();
         builder.Services.AddSingleton<BackendGauges>().AddHostedService<BackendReporter>();
         builder.Services.AddSingleton<LockGauges>().AddHostedService<LockReporter>();
+        builder.Services.AddHostedService<UsageCounter>();
         if (settings.Monitor.Enabled)
             builder.AddMonitor(settings.Monitor);
         var app = builder.Build();

@@ -70,6 +70,8 @@ internal sealed class Office : IAsyncDisposable
 
     public RunTreeReads Tree => services.GetRequiredService<RunTreeReads>();
 
+    public RegistryReads Registry => new(services.GetRequiredService<Reads>());
+
     public MarkReads Marks => new(services.GetRequiredService<Reads>());
 
     public AgentTypeReads Agents => services.GetRequiredService<AgentTypeReads>();

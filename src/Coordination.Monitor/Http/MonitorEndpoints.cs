@@ -39,6 +39,7 @@ public static class MonitorEndpoints
         api.MapLetter();
         api.MapAgent();
         api.MapBackend();
+        api.MapRegistry();
         api.MapLock();
         api.MapContract();
         api.MapRecord();

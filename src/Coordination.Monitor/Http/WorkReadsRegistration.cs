@@ -22,6 +22,8 @@ internal static class WorkReadsRegistration
         services.AddSingleton<TypicalReads>();
         services.AddSingleton<SpendReads>();
         services.AddSingleton<BackendReads>();
+        services.AddSingleton<RegistryReads>();
+        services.AddHostedService<UsageCounter>();
         services.AddSingleton<NoticeStore>();
         services.AddSingleton<OverviewReads>();
         services.AddSingleton<DecisionReads>();

@@ -6,8 +6,6 @@ namespace Coordination.Operations;
 /// <summary>Reads agent types: who announced them, and the work they have. One reading for all viewers of two seconds.</summary>
 internal sealed class AgentReads
 {
-    public static readonly TimeSpan AliveFor = StuckRun.AliveFor;
-
     private const int MostInstances = 5_000;
     private const int MostQueuedRuns = 200;
     private readonly Reads reads;
@@ -36,7 +34,7 @@ internal sealed class AgentReads
         var now = time.GetUtcNow();
         var announced = await reads.QueryAsync(
             new Statement(
-                $"SELECT agent_type, instance, build, contracts, compensates, last_seen_at FROM {sql.Table("coord_v1_agents")} ORDER BY agent_type, instance LIMIT {MostInstances}"
+                $"SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM {sql.Table("coord_v1_agents")} ORDER BY agent_type, instance LIMIT {MostInstances}"
             ),
             row => new Announced(
                 row.GetString(0),
@@ -44,7 +42,8 @@ internal sealed class AgentReads
                 row.GetString(2),
                 row.Texts(3),
                 row.GetBoolean(4),
-                sql.ReadTime(row, 5)
+                sql.ReadTime(row, 5),
+                row.Long(6)
             ),
             cancellationToken
         );
@@ -108,7 +107,8 @@ internal sealed record Announced(
     string Build,
     IReadOnlyList<string> Contracts,
     bool Compensates,
-    DateTimeOffset LastSeenAt
+    DateTimeOffset LastSeenAt,
+    long? IntervalMs = null
 );
 
 /// <summary>Attempts of a type that a process has, or nobody.</summary>

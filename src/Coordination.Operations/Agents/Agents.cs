@@ -69,7 +69,7 @@ internal static class Agents
                 one.Contracts,
                 one.Compensates,
                 one.LastSeenAt,
-                now - one.LastSeenAt <= AgentReads.AliveFor,
+                Heartbeats.IsAlive(now - one.LastSeenAt, one.IntervalMs),
                 working.GetValueOrDefault(one.Instance)
             )),
         ];

@@ -17,6 +17,9 @@ internal sealed record Situation
     /// <summary>In the last hour.</summary>
     public required (int Count, DateTimeOffset? First) Failed { get; init; }
 
+    /// <summary>The runs that wait for agent types without a worker.</summary>
+    public IReadOnlyList<WaitingRuns> Waiting { get; init; } = [];
+
     /// <summary>Steps that wait because only some workers of their agent will do.</summary>
     public IReadOnlyList<VersionWait> Versions { get; init; } = [];
 
@@ -72,7 +75,7 @@ internal static class AttentionList
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),
-                .. now.Agents.Where(type => type.Waiting > 0 && type.IsAway).Select(type => Nobody(type, now.At)),
+                .. now.Agents.Where(type => type.Waiting > 0 && type.IsAway).Select(type => Nobody(type, now)),
                 .. now.Unknown.Where(one => !now.Agents.Any(type => type.AgentType == one.AgentType)).Select(Unknown),
                 .. now.Versions.Where(wait => IsMissing(wait, now)).Select(Missing),
                 .. now.Deaf.Take(MostOfOneKind).Select(Deaf),
@@ -272,15 +275,17 @@ internal static class AttentionList
             );
     }
 
-    private static Attention Nobody(AgentTypeView type, DateTimeOffset now) =>
+    private static Attention Nobody(AgentTypeView type, Situation now) =>
         new(
             AttentionKind.Agent,
             "bad",
             $"No worker is processing {type.AgentType}",
-            type.LastSeenAt is null ? $"{Steps(type.Waiting)}; no instance was seen in the last day."
+            (
+                type.LastSeenAt is null ? $"{Steps(type.Waiting)}; no instance was seen in the last day."
                 : type.Alive > 0 ? $"{Steps(type.Waiting)}; no instance consumes its queue."
-                : $"{Steps(type.Waiting)}; no instance is alive.",
-            type.OldestWaitAt ?? type.LastSeenAt ?? now,
+                : $"{Steps(type.Waiting)}; no instance is alive."
+            ) + now.Waiting.FirstOrDefault(runs => runs.AgentType == type.AgentType)?.Sentence,
+            type.OldestWaitAt ?? type.LastSeenAt ?? now.At,
             null,
             $"/agents/{Uri.EscapeDataString(type.AgentType)}",
             type.Waiting

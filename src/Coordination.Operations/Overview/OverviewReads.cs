@@ -98,6 +98,7 @@ internal sealed class OverviewReads
     {
         broker.Watch();
         var at = time.GetUtcNow();
+        var types = (await agents.GetAsync(cancellationToken)).Rows;
         var now = new Situation
         {
             At = at,
@@ -106,7 +107,8 @@ internal sealed class OverviewReads
             Doubts = await DoubtsAsync(cancellationToken),
             Stuck = await runs.StuckAsync(cancellationToken),
             Letters = await letters.GetAsync(cancellationToken),
-            Agents = (await agents.GetAsync(cancellationToken)).Rows,
+            Agents = types,
+            Waiting = await WaitingRuns.ReadAsync(reads, types, cancellationToken),
             Outbox = (await outbox.GetAsync(cancellationToken)).Outbox,
             Failed = await runs.FailedAsync(at.AddHours(-1), cancellationToken),
             Versions = await VersionsAsync(cancellationToken),

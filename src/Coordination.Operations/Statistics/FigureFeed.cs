@@ -18,7 +18,7 @@ internal sealed class FigureFeed(IProjectionLink link)
 
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
-        var (now, at) = await EndAsync(cancellationToken);
+        var (now, at) = await HistoryFeed.EndAsync(link, cancellationToken);
         var stored = await link.QueryAsync(
             new Statement($"SELECT position, since FROM {sql.Table("monitor_figure_feed")} WHERE name = 'history'"),
             row => (Place: FeedPlace.Parse(row.GetString(0)), Since: sql.ReadTime(row, 1)),
@@ -37,7 +37,7 @@ internal sealed class FigureFeed(IProjectionLink link)
     /// <summary>Counts what is new, or a piece of it; true: there is more.</summary>
     public async Task<bool> FollowAsync(CancellationToken cancellationToken)
     {
-        var (now, at) = await EndAsync(cancellationToken);
+        var (now, at) = await HistoryFeed.EndAsync(link, cancellationToken);
         var next = place.Towards(now);
         var entries = await EntriesAsync(next, cancellationToken);
         if (entries.Count > 0)
@@ -54,7 +54,7 @@ internal sealed class FigureFeed(IProjectionLink link)
     /// <summary>Keeps how many steps wait now.</summary>
     public async Task SampleAsync(IReadOnlyList<AgentTypeView> agents, CancellationToken cancellationToken)
     {
-        var (_, at) = await EndAsync(cancellationToken);
+        var (_, at) = await HistoryFeed.EndAsync(link, cancellationToken);
         var points = new FigurePoints(at);
         points.Add(at, Figures.Runs, new Figures { Queue = agents.Sum(type => type.Waiting) });
         foreach (var type in agents.Where(type => type.Waiting > 0))
@@ -65,7 +65,7 @@ internal sealed class FigureFeed(IProjectionLink link)
     /// <summary>Removes what no span shows any more.</summary>
     public async Task ForgetAsync(CancellationToken cancellationToken)
     {
-        var (_, at) = await EndAsync(cancellationToken);
+        var (_, at) = await HistoryFeed.EndAsync(link, cancellationToken);
         await link.WriteAsync(
             [
                 .. FigureSpan.All.Select(span => new Statement(
@@ -78,37 +78,12 @@ internal sealed class FigureFeed(IProjectionLink link)
         );
     }
 
-    /// <summary>Where the history ends now, and when that is by the database's clock.</summary>
-    private async Task<(FeedPlace Place, DateTimeOffset At)> EndAsync(CancellationToken cancellationToken) =>
-        (
-            await link.QueryAsync(
-                new Statement(
-                    link is PostgresLink
-                        ? $"SELECT pg_current_snapshot()::text, {sql.Now}"
-                        : $"SELECT n || ':' || n || ':', {sql.Now} FROM (SELECT coalesce(max(rowid), 0) + 1 AS n FROM run_history)"
-                ),
-                row => (FeedPlace.Parse(row.GetString(0)), sql.ReadTime(row, 1)),
-                cancellationToken
-            )
-        )[0];
-
     private Task<IReadOnlyList<CountedEntry>> EntriesAsync(FeedPlace next, CancellationToken cancellationToken)
     {
-        var column = link is PostgresLink ? "tx" : "rowid";
+        // Steps that were never sent to a worker have no attempt.
+        var counted = $"type IN ({Events}) AND (step_id IS NULL OR attempt > 0)";
         return link.QueryAsync(
-            new Statement(
-                // Steps that were never sent to a worker have no attempt. Entries from before the beginning can have new numbers after a restore.
-                $"""
-                SELECT run_id, at, type, step_id, coalesce(attempt, 0), data FROM {sql.Table("run_history")}
-                WHERE ({column} >= @end OR {sql.AnyOf(column, "@open")}) AND {column} < @next AND NOT ({sql.AnyOf(column, "@still")})
-                  AND type IN ({Events}) AND (step_id IS NULL OR attempt > 0) AND at >= @since
-                """,
-                ("end", place.End, ColumnKind.Int64),
-                ("open", place.Open, ColumnKind.Int64),
-                ("next", next.End, ColumnKind.Int64),
-                ("still", next.Open, ColumnKind.Int64),
-                ("since", since, ColumnKind.Time)
-            ),
+            HistoryFeed.Between(sql, place, next, since, "run_id, at, type, step_id, coalesce(attempt, 0), data", counted),
             row => new CountedEntry(
                 sql.ReadGuid(row, 0),
                 sql.ReadTime(row, 1),

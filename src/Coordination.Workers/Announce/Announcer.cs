@@ -53,7 +53,7 @@ internal sealed class Announcer(
         }
     }
 
-    /// <summary>Capped, because a worker that is silent for 90 s is considered gone.</summary>
+    /// <summary>Capped, because hosts of earlier releases consider a worker gone after 90 s of silence.</summary>
     private TimeSpan Interval => options.AnnounceInterval < MostSilence ? options.AnnounceInterval : MostSilence;
 
     private static readonly TimeSpan MostSilence = TimeSpan.FromSeconds(30);

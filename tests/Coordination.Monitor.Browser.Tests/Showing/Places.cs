@@ -45,6 +45,8 @@ internal static class Places
         new("contracts", _ => "/contracts", "Contracts", "coder.v1"),
         new("an agent", _ => "/agents/coder", "coder", "Workers"),
         new("backends", _ => "/backends", "Models and providers", "rates of the last minute or two"),
+        new("registry", _ => "/registry", "Tools and MCP servers", "researcher"),
+        new("users", _ => "/registry/users?kind=agent&name=coder", "Users of", "Uses since"),
         new("locks", _ => "/locks", "Locks", "Nothing holds or waits for a lock"),
         new("records", _ => "/records", "Shared records", "No shared record exists yet"),
         new("spend", _ => "/spend", "Spend", "critic"),

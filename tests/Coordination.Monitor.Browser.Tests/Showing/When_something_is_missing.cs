@@ -21,6 +21,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/dead-letters/all",
         "/agents",
         "/backends",
+        "/registry",
         "/locks",
         "/records",
         "/spend",

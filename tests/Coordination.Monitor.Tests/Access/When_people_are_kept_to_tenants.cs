@@ -27,6 +27,7 @@ public abstract class When_people_are_kept_to_tenants
         "spend",
         "budgets",
         "backends",
+        "registry",
         "contracts",
         "contracts/schemas",
         "flow",

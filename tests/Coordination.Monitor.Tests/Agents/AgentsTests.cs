@@ -17,6 +17,26 @@ public sealed class AgentsTests
         Agents.Of([Heard("a", "1", 0, "x.v1"), Heard("b", "1", 0, "x.v2")], [], [], [], Now)[0].Skew.ShouldBeTrue("other contracts");
     }
 
+    [Theory, Trait("req", "REG-04")]
+    [InlineData(20_000, 60)]
+    [InlineData(600_000, 1_800)]
+    [InlineData(1_000, 30)]
+    public void An_instance_is_away_after_three_of_its_own_intervals_and_at_least_30_seconds(long intervalMs, int seconds)
+    {
+        Announced[] instances =
+        [
+            Heard("a", "1", seconds) with
+            {
+                IntervalMs = intervalMs,
+            },
+            Heard("b", "1", seconds + 1) with
+            {
+                IntervalMs = intervalMs,
+            },
+        ];
+        Agents.Of(instances, [], [], [], Now)[0].Instances.Select(one => one.Alive).ShouldBe([true, false]);
+    }
+
     [Fact]
     public void Work_waits_on_its_way_in_the_broker_and_with_nobody()
     {

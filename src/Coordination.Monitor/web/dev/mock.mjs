@@ -7,6 +7,7 @@ import { extname, join, normalize } from 'node:path'
 import { env } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { backends } from './mock/backends.mjs'
+import { registry, users } from './mock/registry.mjs'
 import { ago, ahead, ids, makeRun, makeRuns, now, random } from './mock/data.mjs'
 import { agentFigures, budgets, figures, spend } from './mock/figures.mjs'
 import {
@@ -484,6 +485,8 @@ const gets = [
   [/^\/figures\/agents$/, agentFigures],
   [/^\/(locks|records)$/, () => page([])],
   [/^\/backends$/, () => page(backends())],
+  [/^\/registry$/, registry],
+  [/^\/registry\/users$/, users],
   [/^\/spend$/, spend],
   [/^\/budgets$/, budgets],
   [/^\/stops$/, () => page(stops)],

@@ -51,7 +51,8 @@ internal sealed record StuckClaim(string? Owner, DateTimeOffset ClaimedAt, DateT
 /// <remarks>Alive: Instances that announced themselves lately.</remarks>
 /// <remarks>LastSeenAt: When the last one did; null: none within a day.</remarks>
 /// <remarks>Working: Attempts workers of it hold now.</remarks>
-internal sealed record AgentPresence(int Alive, DateTimeOffset? LastSeenAt, int Working);
+/// <remarks>IntervalMs: The announcement interval of the instance that was seen last.</remarks>
+internal sealed record AgentPresence(int Alive, DateTimeOffset? LastSeenAt, int Working, long? IntervalMs = null);
 
 /// <remarks>IsOpen: It is being voted on or people are asked.</remarks>
 internal sealed record StuckBallot(bool IsOpen, DateTimeOffset? EndsAt);

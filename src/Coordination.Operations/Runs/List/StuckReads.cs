@@ -177,10 +177,10 @@ internal sealed class StuckReads(IQueries queries)
         var byType = new StatementParameter("types", types, ColumnKind.Text);
         var seen = await queries.QueryAsync(
             new Statement(
-                $"SELECT agent_type, last_seen_at FROM {sql.Table("coord_v1_agents")} WHERE {sql.AnyOf("agent_type", "@types")}",
+                $"SELECT agent_type, last_seen_at, interval_ms FROM {sql.Table("coord_v1_agents")} WHERE {sql.AnyOf("agent_type", "@types")}",
                 byType
             ),
-            row => (Type: row.GetString(0), At: sql.ReadTime(row, 1)),
+            row => (Type: row.GetString(0), At: sql.ReadTime(row, 1), IntervalMs: row.Long(2)),
             cancellationToken
         );
         var working = (
@@ -197,9 +197,10 @@ internal sealed class StuckReads(IQueries queries)
         foreach (var instances in seen.GroupBy(instance => instance.Type, StringComparer.Ordinal))
         {
             none[instances.Key] = new AgentPresence(
-                instances.Count(instance => now - instance.At < StuckRun.AliveFor),
+                instances.Count(instance => Heartbeats.IsAlive(now - instance.At, instance.IntervalMs)),
                 instances.Max(instance => instance.At),
-                working.GetValueOrDefault(instances.Key)
+                working.GetValueOrDefault(instances.Key),
+                instances.MaxBy(instance => instance.At).IntervalMs
             );
         }
         return none;

@@ -12,12 +12,6 @@ internal static class StuckRun
     /// <summary>Without progress for so long a run is looked at.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);
 
-    /// <summary>An instance that announced itself within this time is taken to be alive: it does so every 30 s at the latest.</summary>
-    public static readonly TimeSpan AliveFor = TimeSpan.FromSeconds(90);
-
-    /// <summary>Instances announce themselves every 30 seconds: whoever was not heard of for longer than this has probably stopped.</summary>
-    private static readonly TimeSpan HeardLately = TimeSpan.FromSeconds(40);
-
     /// <summary>What is due may be so late before it counts as missing.</summary>
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(20);
 
@@ -87,7 +81,7 @@ internal static class StuckRun
         // Behind others it waits its turn.
         if (step.Agent.Working > 0)
             return null;
-        return step.Agent.LastSeenAt is { } seen && facts.Now - seen > HeardLately
+        return step.Agent.LastSeenAt is { } seen && facts.Now - seen > Heartbeats.OverdueAfter(step.Agent.IntervalMs)
             ? Hold.Until(
                 $"no instance of agent {step.AgentType} has taken step '{step.StepId}'; the last one was seen {Ago(facts.Now - seen)} ago and has probably stopped"
             )

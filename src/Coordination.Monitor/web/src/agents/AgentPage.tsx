@@ -19,6 +19,7 @@ import { Ago } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
 import { agentMark, PausedBy } from './AgentsPage'
+import { usersPage } from './registry'
 
 export const AgentPage = ({ params }: { params: Record<string, string | undefined> }) => {
   const type = decodeURIComponent(params.type ?? '')
@@ -50,6 +51,7 @@ export const AgentPage = ({ params }: { params: Record<string, string | undefine
       actions={
         <>
           <Link href={runsOf(its)}>Show runs</Link>
+          {agent && <Link href={usersPage('agent', type)}>Show users</Link>}
           {agent && <StopButton choices={agentChoices(type, agent.owner)} />}
         </>
       }

@@ -1279,6 +1279,47 @@ export interface BackendList {
   rows: BackendView[]
 }
 
+export interface UsagePeriod {
+  since: string
+  completeSince: string | null
+  countedUntil: string | null
+  /** Why the counts may be incomplete. */ caveat: string | null
+}
+export interface RegistryItem {
+  kind: string
+  /** Null for the names beyond the daily limit. */ name: string | null
+  owners: string[]
+  effectClasses: string[]
+  declaredBy: string[]
+  calledBy: string[]
+  uses: number
+  lastUsedAt: string | null
+  findings: string[]
+  isOrphan: boolean
+}
+export interface RegistryList {
+  period: UsagePeriod
+  rows: RegistryItem[]
+  isTruncated: boolean
+}
+export interface UsageRow {
+  tenant: string | null
+  /** Null for the combinations beyond a daily limit. */ runName: string | null
+  requester: string | null
+  agentType: string | null
+  startedBy: string | null
+  uses: number
+  lastUsedAt: string
+}
+export interface UsageReport {
+  kind: string
+  name: string
+  period: UsagePeriod
+  uses: number
+  rows: UsageRow[]
+  isTruncated: boolean
+}
+
 /** One name of a request for locks. */
 export interface LockRequest {
   runId: Guid

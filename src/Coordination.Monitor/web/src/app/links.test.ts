@@ -22,6 +22,8 @@ import { still } from '../api/queries'
 import { AgentPage } from '../agents/AgentPage'
 import { AgentsPage } from '../agents/AgentsPage'
 import { BackendsPage } from '../agents/BackendsPage'
+import { RegistryPage } from '../agents/RegistryPage'
+import { UsersPage } from '../agents/UsersPage'
 import { AuditTable } from '../audit/AuditTable'
 import { DecisionsPage } from '../decisions/DecisionsPage'
 import { EffectsPage } from '../effects/EffectsPage'
@@ -775,4 +777,34 @@ describe('a backend', () => {
     expect(textOf(markup)).not.toMatch(/\u202e|NaN|weight/)
   })
   it('is explained while there is none', () => expect(textOf(page())).toContain('No backend is in use'))
+})
+
+describe('the registry', () => {
+  const period = { since: time, completeSince: time, countedUntil: time, caveat: 'Counts are complete from today.' }
+  it('leads from a tool to its users, whatever its name, and says what is wrong with it', () => {
+    const tool = { kind: 'tool', name: 'mcp:a/<b>&c', owners: [], effectClasses: ['pure'], declaredBy: [], calledBy: ['coder'], uses: 3 }
+    const rows = [{ ...tool, lastUsedAt: time, findings: ['no-owner', 'undeclared'], isOrphan: true }]
+    const text = html(createElement(RegistryPage), [[still, '/registry?days=7', { period, rows, isTruncated: false }]])
+    expect(linksOf(text)).toEqual(['/registry/users?kind=tool&amp;name=mcp%3Aa%2F%3Cb%3E%26c', '/agents/coder'])
+    for (const words of ['no owner', 'not declared', period.caveat]) expect(text).toContain(words)
+    expect(text).not.toContain('<b>')
+    expect(nested(text)).toBe(false)
+  })
+  it('names the users, and the sum of those beyond the limit', () => {
+    const row = { tenant: 'red', runName: 'ticket', requester: 'ann', agentType: 'coder', startedBy: null, uses: 3, lastUsedAt: time }
+    const report = {
+      kind: 'model',
+      name: 'large',
+      period,
+      uses: 6,
+      rows: [row, { ...row, runName: null, requester: null }],
+      isTruncated: false,
+    }
+    const text = html(
+      createElement(UsersPage),
+      [[still, '/registry/users?kind=model&name=large&days=7', report]],
+      '/?kind=model&name=large',
+    )
+    for (const words of ['ticket', 'ann', 'All others', '6 uses']) expect(text).toContain(words)
+  })
 })

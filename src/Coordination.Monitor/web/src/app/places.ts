@@ -53,6 +53,7 @@ const entries: readonly Entry[] = [
       { href: '/agents', name: 'Agents', icon: 'agents', key: 'a', also: 'workers' },
       { href: '/contracts', name: 'Contracts', icon: 'list', key: 'x', also: 'schemas versions deprecated retired' },
       { href: '/backends', name: 'Models and providers', icon: 'bolt', key: 'b', also: 'backends rate limits circuit breakers' },
+      { href: '/registry', name: 'Tools and MCP servers', icon: 'ops', key: 'i', also: 'registry inventory owners orphans who uses' },
     ],
   },
   { name: 'Spend', icon: 'coin', tabs: [{ href: '/spend', name: 'Spend', icon: 'coin', key: 'm', also: 'usage cost tokens budgets' }] },

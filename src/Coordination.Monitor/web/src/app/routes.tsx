@@ -34,6 +34,8 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/agents/:type', page(agents, 'AgentPage')],
   ['/contracts', page(agents, 'ContractsPage')],
   ['/backends', page(agents, 'BackendsPage')],
+  ['/registry', page(agents, 'RegistryPage')],
+  ['/registry/users', page(agents, 'UsersPage')],
   ['/locks', page(locks, 'LocksPage')],
   ['/locks/one', page(locks, 'LockPage')],
   ['/records', page(locks, 'RecordsPage')],

@@ -1,17 +1,15 @@
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
 import type { SpendReport, SpendRow } from '../api/types'
-import control from '../ui/control.module.css'
 import { count, percent, spendText } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
 import { Facts, Page, Section } from '../ui/Page'
 import { Table } from '../ui/Table'
 import { Untrusted } from '../ui/Untrusted'
-import { useParam } from '../ui/urlState'
+import { useChoice, type Options } from '../ui/useChoice'
 import { Empty, View } from '../ui/View'
 import { Budgets } from './Budgets'
 
-type Options = readonly (readonly [key: string, name: string])[]
 const axes: Options = [
   ['agent', 'Agent type'],
   ['model', 'Model'],
@@ -27,22 +25,6 @@ const periods: Options = [
   ['30', '30 days'],
   ['365', '365 days'],
 ]
-
-/** A choice that the address keeps. Returns its value and its buttons. */
-const useChoice = (param: string, label: string, options: Options, usual: string) => {
-  const [text, choose] = useParam(param)
-  const chosen = options.some(([key]) => key === text) ? text : usual
-  return [
-    chosen,
-    <span key={param} className={control.segments} style={{ flexWrap: 'wrap' }} role="group" aria-label={label}>
-      {options.map(([key, name]) => (
-        <button key={key} type="button" aria-pressed={chosen === key} onClick={() => choose(key === usual ? null : key)}>
-          {name}
-        </button>
-      ))}
-    </span>,
-  ] as const
-}
 
 const Breakdown = ({ report: { by, total, rows, rest } }: { report: SpendReport }) => {
   const others: SpendRow = { key: null, spend: rest }

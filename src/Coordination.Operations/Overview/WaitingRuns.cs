@@ -1,0 +1,78 @@
+using System.Globalization;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+
+namespace Coordination.Operations;
+
+/// <summary>The runs with a step or a compensation that waits for an agent type.</summary>
+/// <param name="AgentType">The agent type without a worker.</param>
+/// <param name="Groups">The runs by name and requester, the largest group first.</param>
+/// <param name="IsSample">More runs may wait than were examined.</param>
+internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name, string Requester, int Runs)> Groups, bool IsSample)
+{
+    private const int MaxTypes = 10;
+    private const int MaxRuns = 200;
+    private const int MaxNamed = 3;
+    private const int MaxNameLength = 60;
+
+    /// <summary>Names who waits, with a leading space. Empty if no run waits.</summary>
+    public string Sentence
+    {
+        get
+        {
+            var named = Groups
+                .Take(MaxNamed)
+                .Select(one =>
+                    $"{Runs(one.Runs)} of {Text.Bounded(one.Name, MaxNameLength)} for {Text.Bounded(one.Requester, MaxNameLength)}"
+                );
+            var rest = Groups.Skip(MaxNamed).Sum(one => one.Runs);
+            return Groups.Count == 0
+                ? ""
+                : $" Waiting{(IsSample ? $" among the oldest {MaxRuns} runs" : "")}: {string.Join(", ", named)}{(rest > 0 ? $", and {rest} more" : "")}.";
+        }
+    }
+
+    /// <summary>Reads the waiting runs of the agent types that have work and no worker. It makes no query if there is no such type.</summary>
+    public static async Task<IReadOnlyList<WaitingRuns>> ReadAsync(
+        IQueries queries,
+        IEnumerable<AgentTypeView> agents,
+        CancellationToken cancellationToken
+    )
+    {
+        var all = new List<WaitingRuns>();
+        foreach (var type in agents.Where(type => type.Waiting > 0 && type.IsAway).OrderByDescending(type => type.Waiting).Take(MaxTypes))
+        {
+            var runs = await queries.QueryAsync(
+                Candidates(queries.Dialect, type.AgentType),
+                row => (Name: row.GetString(0), Requester: row.GetString(1), Waits: row.GetBoolean(2)),
+                cancellationToken
+            );
+            var groups = runs.Where(run => run.Waits)
+                .CountBy(run => (run.Name, run.Requester))
+                .OrderByDescending(group => group.Value)
+                .Select(group => (group.Key.Name, group.Key.Requester, group.Value));
+            all.Add(new WaitingRuns(type.AgentType, [.. groups], runs.Count == MaxRuns));
+        }
+        return all;
+    }
+
+    // The run list knows the agent types of a run's steps, but not those of its compensations.
+    private static Statement Candidates(SqlDialect sql, string agentType) =>
+        new(
+            $"""
+            SELECT m.name, m.requester, EXISTS (
+              SELECT 1 FROM {sql.Table("coord_v1_steps")} s WHERE s.run_id = m.run_id AND (
+                (s.status = '{StepWords.Dispatched}' AND s.agent_type = @type) OR (s.status = '{StepWords.Compensating}' AND EXISTS (
+                  SELECT 1 FROM {sql.Table(
+                "coord_v1_plan_steps"
+            )} p WHERE p.run_id = m.run_id AND p.step_id = s.step_id AND p.undone_by = @type))))
+            FROM (SELECT run_id, name, requester FROM {sql.Table("monitor_run")}
+              WHERE ended_at IS NULL AND ({sql.Contains("agents", "@quoted")} OR wait_kind = '{WaitKinds.Undo}')
+              ORDER BY CASE WHEN wait_kind IN ('{WaitKinds.Worker}', '{WaitKinds.Undo}') THEN 0 ELSE 1 END, updated_at LIMIT {MaxRuns}) m
+            """,
+            ("type", agentType, ColumnKind.Text),
+            ("quoted", $"\"{agentType}\"", ColumnKind.Text)
+        );
+
+    private static string Runs(int count) => count == 1 ? "1 run" : string.Create(CultureInfo.InvariantCulture, $"{count} runs");
+}
