@@ -1,7 +1,9 @@
 import { useState } from 'react'
+import { Link } from 'wouter'
+import { usersPage } from '../agents/registry'
 import { hasRole, useMe } from '../api/queries'
 import type { ContractView } from '../api/types'
-import { Button } from '../ui/Button'
+import { Button, buttonClass } from '../ui/Button'
 import { Chip, Tag, type Mark } from '../ui/Chip'
 import { shortBuild } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
@@ -81,6 +83,9 @@ export const Contracts = ({ rows }: { rows: ContractView[] }) => {
             align: 'end',
             cell: row => (
               <div className="row" style={{ justifyContent: 'flex-end', flexWrap: 'nowrap' }}>
+                <Link className={buttonClass('quiet', true)} href={usersPage('contract', row.contract, row.agentType)}>
+                  Users
+                </Link>
                 <Button small look="quiet" onClick={() => setShown(row)} data-testid="schemas">
                   Schemas
                 </Button>
