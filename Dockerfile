@@ -21,6 +21,7 @@ COPY src/Coordination.Client/*.csproj src/Coordination.Client/packages.lock.json
 COPY src/Coordination.Persistence/*.csproj src/Coordination.Persistence/packages.lock.json src/Coordination.Persistence/
 COPY src/Coordination.Sagas/*.csproj src/Coordination.Sagas/packages.lock.json src/Coordination.Sagas/
 COPY src/Coordination.Workers/*.csproj src/Coordination.Workers/packages.lock.json src/Coordination.Workers/
+COPY src/Coordination.Mcp/*.csproj src/Coordination.Mcp/packages.lock.json src/Coordination.Mcp/
 COPY src/Coordination.Operations/*.csproj src/Coordination.Operations/packages.lock.json src/Coordination.Operations/
 COPY src/Coordination.Monitor/*.csproj src/Coordination.Monitor/*.targets src/Coordination.Monitor/packages.lock.json src/Coordination.Monitor/
 COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/

@@ -133,7 +133,7 @@ internal sealed class Embedded : IAsyncDisposable
 
     private async Task OpenAsync()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.ClearProviders();
         servers ??= c => c.UseInMemory().UseSqlite(Path.Combine(folder.FullName, "test.db"));
         builder.Services.AddCoordination(c => servers(c.AddRuns()));

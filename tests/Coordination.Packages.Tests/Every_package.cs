@@ -10,6 +10,7 @@ public sealed class Every_package(Feed feed)
         "Coordination.AgentFramework",
         "Coordination.Client",
         "Coordination.Contracts",
+        "Coordination.Mcp",
         "Coordination.Monitor",
         "Coordination.Operations",
         "Coordination.Persistence",

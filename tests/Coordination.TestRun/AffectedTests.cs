@@ -20,6 +20,7 @@ internal static class AffectedTests
         ["Contracts.Gate"] = ["Contracts"],
         ["Faults.Node"] = ["Faults"],
         ["Faults.Sink"] = ["Faults"],
+        ["Mcp.Worker"] = ["Mcp"],
         ["ScriptedProvider"] = ["Models"],
         ["Stored.Maker"] = ["Compatibility"],
         ["Telemetry.Worker"] = ["Telemetry"],

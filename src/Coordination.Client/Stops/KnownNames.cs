@@ -57,6 +57,10 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
     private async Task<IReadOnlyList<string>> ToolsAsync(CancellationToken cancellationToken)
     {
         var announced = await TextsAsync($"SELECT tools FROM {sql.Table("agent_type")} WHERE tools IS NOT NULL", cancellationToken);
+        var pinned = await TextsAsync(
+            $"SELECT mcp_servers FROM {sql.Table("agent_type")} WHERE mcp_servers IS NOT NULL",
+            cancellationToken
+        );
         var called = await TextsAsync(
             $"SELECT DISTINCT tool FROM (SELECT tool FROM {sql.Table("effect")} ORDER BY created_at DESC LIMIT {RecentRows}) AS e",
             cancellationToken
@@ -65,9 +69,16 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
         [
             .. announced
                 .SelectMany(tools => JsonSerializer.Deserialize<Dictionary<string, string>>(tools)!.Keys)
+                .Concat(
+                    pinned
+                        .SelectMany(servers =>
+                            JsonSerializer.Deserialize<Contracts.V1.AnnouncedMcpServer[]>(servers, JsonSerializerOptions.Web)!
+                        )
+                        .SelectMany(server => server.Tools.Keys.Select(tool => McpToolName.Of(server.Name, tool)))
+                )
                 .Concat(called)
                 .Concat(await InJournalAsync("tool", $"kind = '{JournalKind.Outcome}'", cancellationToken))
-                .Select(StopScopes.NameOfTool)
+                .SelectMany(StopScopes.NamesOfTool)
                 .Append(StopScopes.Models)
                 .Distinct(StringComparer.Ordinal),
         ];

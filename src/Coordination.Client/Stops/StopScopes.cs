@@ -45,7 +45,11 @@ internal static class StopScopes
     /// <param name="tool">The tool's name or id.</param>
     /// <param name="args">The call's arguments. For a model call they contain its <see cref="ModelAddress"/>.</param>
     public static string OfCall(string tool, byte[]? args) =>
-        Lines([Tool(tool), .. IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : []]);
+        Lines([.. NamesOfTool(tool).Select(Tool), .. IsModelCall(tool) ? ModelAddress.In(args)?.Names.Select(Model) ?? [] : []]);
+
+    /// <summary>Returns the names by which a stop covers a tool. <c>mcp:SERVER</c> covers all tools of that server.</summary>
+    public static string[] NamesOfTool(string tool) =>
+        McpToolName.ServerOf(tool) is { } server ? [NameOfTool(tool), $"mcp:{server}"] : [NameOfTool(tool)];
 
     public static bool IsModelCall(string? tool) => tool is not null && NameOfTool(tool) == Models;
 

@@ -7,6 +7,8 @@ public abstract partial class AgentContext
 {
     private readonly RepeatedReads reads = new();
 
+    internal RepeatedReads Reads => reads;
+
     /// <summary>
     /// Wraps a model so that its responses are journaled: later attempts of the step replay them instead of calling it again. Tokens and cost count toward the
     /// run. For tool calls use <see cref="ToolLoop"/>, or put this client below your own function invocation, so that every turn is recorded separately.

@@ -13,6 +13,12 @@ namespace Coordination.Workers;
 /// <param name="RetryAfter">The minimum delay before the next call, as the target requested it.</param>
 internal readonly record struct CallVerdict(bool Certain, bool Retryable, string Code, string? Detail = null, TimeSpan? RetryAfter = null);
 
+/// <summary>An error that the library's own client of a protocol has classified.</summary>
+internal sealed class CallFailedException(CallVerdict verdict, Exception? cause = null) : Exception(verdict.Detail, cause)
+{
+    public CallVerdict Verdict => verdict;
+}
+
 /// <summary>
 /// Classifies errors: which ones prove that the effect did not happen, and which are retryable. After an unknown error it may have happened.
 /// <list type="table">
@@ -41,6 +47,7 @@ internal static class CallErrors
     public static CallVerdict Read(Exception error, TimeSpan? retryAfter, HttpStatusCode? status = null, bool isKeyed = false) =>
         error switch
         {
+            CallFailedException classified => classified.Verdict with { Detail = Text.Bounded(classified.Message, 500) },
             PermanentFailure failure => new(
                 true,
                 false,

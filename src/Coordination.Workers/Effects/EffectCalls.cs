@@ -34,6 +34,7 @@ internal sealed class EffectCalls(
             new BackoffGate(settings, journal),
             new StopGate(journal),
             backends,
+            new TargetGate(journal, failures),
             .. settings.Gates,
         ];
 
@@ -149,7 +150,9 @@ internal sealed class EffectCalls(
         var returned = false;
         try
         {
-            var result = await OnceAsync(intent, call, scope, cancellationToken);
+            var result = planned.Unreachable is { } unreachable
+                ? throw unreachable
+                : await OnceAsync(intent, call, scope, cancellationToken);
             returned = true;
             if (scope.SuspendedBy is { } swallowed)
             {

@@ -44,6 +44,12 @@ internal sealed record EffectIntent
     /// <summary>The prompt of a model call. It is built only if the journal keeps it.</summary>
     public Lazy<PromptPart[]>? Prompt { get; init; }
 
+    /// <summary>
+    /// Checks the target before each intent, and never in a replay. Returns why the call is refused, or null. Throws <see cref="CallFailedException"/> if it
+    /// cannot reach the target.
+    /// </summary>
+    public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
+
     /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>
     public CancellationToken Cancellation { get; init; }
 

@@ -18,6 +18,13 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// </summary>
     public int? UndeclaredRepetition { get; init; }
 
+    /// <inheritdoc cref="EffectIntent.TargetCheck"/>
+    public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
+
+    /// <summary>Whether an equal call in a later turn is made again. Setting a value back to an earlier one must not be taken for a duplicate.</summary>
+    private bool IsRepeatable =>
+        tool.Class == EffectClass.Pure || (tool.Class == EffectClass.Idempotent && UndeclaredRepetition is not null);
+
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
     {
         var call = FunctionInvokingChatClient.CurrentContext;
@@ -32,8 +39,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
-            var result = await PerformAsync(intent, arguments);
-            if (call is not null && tool.Class == EffectClass.Pure)
+            var result = await PerformAsync(intent with { TargetCheck = TargetCheck }, arguments);
+            if (call is not null && IsRepeatable)
             {
                 reads.Add(first.Key, call);
             }
@@ -86,7 +93,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     }
 
     private bool IsForTheModel(EffectFailure failure) =>
-        (tool.FailsFast && !failure.Retryable)
+        // The refusal of a target check quotes the target, whose text has not been reviewed.
+        (tool.FailsFast && !failure.Retryable && (TargetCheck is null || failure.Code != ReasonCode.AdmissionDenied))
         || failure.Code
             is ReasonCode.NonRetryable
                 or ReasonCode.ContractInvalid

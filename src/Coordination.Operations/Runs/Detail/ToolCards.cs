@@ -53,7 +53,8 @@ internal sealed class ToolCards
     /// <summary>Returns the calls that a record carries out: several if the model made equal calls in one turn, none if the agent made the call.</summary>
     public List<TranscriptTool> Take(JournalRecord record)
     {
-        var named = pending.FindAll(one => one.Card.Name == StopScopes.NameOfTool(record.Tool ?? ""));
+        var function = McpFunctionName.OfJournaled(StopScopes.NameOfTool(record.Tool ?? ""));
+        var named = pending.FindAll(one => one.Card.Name == function);
         var found = named.FindAll(one => one.ArgsHash is not null && one.ArgsHash == record.ArgsHash);
         // The journal has the arguments as the function binds them, and the name that its effect declares. Either may differ from the model's.
         if (found.Count == 0)

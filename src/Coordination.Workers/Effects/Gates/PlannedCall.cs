@@ -24,6 +24,9 @@ internal sealed record PlannedCall(EffectIntent Intent, EffectState? Known)
     /// <summary>The call's permit at that backend, once it has one.</summary>
     public BackendPermit? Permit { get; set; }
 
+    /// <summary>Set if the check of the target could not reach it. The call fails with this error, so that retry limits and breakers count it.</summary>
+    public CallFailedException? Unreachable { get; set; }
+
     /// <summary>Whether another model can answer instead.</summary>
     public bool HasFallback => Model is { Route.HasFallback: true };
 

@@ -1,0 +1,171 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Coordination.Mcp;
+
+/// <summary>The process of a stdio server. It gets a minimal environment, and ends with this process even if that is killed.</summary>
+internal sealed class ChildProcess : IAsyncDisposable
+{
+    private const string Shell = "/bin/sh";
+
+    /// <summary>Waits on a pipe from this process. A line means "kill now"; the end of the pipe means that this process has died.</summary>
+    private const string WatchdogScript = "trap '' INT TERM HUP; read -r line || sleep 1; kill -s KILL -- \"$1\" 2>/dev/null";
+
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+
+    private static readonly string[] Inherited = OperatingSystem.IsWindows()
+        ?
+        [
+            "PATH",
+            "PATHEXT",
+            "SYSTEMROOT",
+            "SYSTEMDRIVE",
+            "COMSPEC",
+            "TEMP",
+            "TMP",
+            "USERNAME",
+            "USERPROFILE",
+            "APPDATA",
+            "LOCALAPPDATA",
+            "PROGRAMFILES",
+            "DOTNET_ROOT",
+        ]
+        : ["PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LC_ALL", "TZ", "TMPDIR", "DOTNET_ROOT"];
+
+    private readonly Process process;
+    private readonly Process? watchdog;
+    private readonly bool hasOwnGroup;
+
+    private ChildProcess(Process process, bool hasOwnGroup)
+    {
+        (this.process, this.hasOwnGroup) = (process, hasOwnGroup);
+        (Input, Output, Error) = (process.StandardInput.BaseStream, process.StandardOutput.BaseStream, process.StandardError.BaseStream);
+        watchdog = StartWatchdog(hasOwnGroup ? -process.Id : process.Id);
+    }
+
+    public Stream Input { get; }
+
+    public Stream Output { get; }
+
+    public Stream Error { get; }
+
+    /// <exception cref="ServerFault">The program cannot be started.</exception>
+    public static ChildProcess Start(ServerSettings settings)
+    {
+        var (named, command) = (Text.Bounded(settings.Address.Command[0], 100), settings.Address.Command.Select(settings.Expand).ToList());
+        command[0] = Find(command[0], settings.Folder) ?? throw new ServerFault($"cannot be started: the program '{named}' was not found");
+        // In a session of its own, the server and its children can be killed together, and Ctrl+C does not interrupt its calls.
+        var setsid = OperatingSystem.IsLinux() ? Find("setsid", settings.Folder) : null;
+        var start = StartInfo(setsid is null ? command : [setsid, .. command]);
+        (start.WorkingDirectory, start.RedirectStandardError) = (settings.Folder, true);
+        foreach (var name in settings.Address.Env)
+        {
+            start.Environment[name] = settings.Variable(name);
+        }
+
+        try
+        {
+            return new ChildProcess(Process.Start(start)!, hasOwnGroup: setsid is not null);
+        }
+        catch (Win32Exception error)
+        {
+            throw new ServerFault($"cannot be started: the program '{named}' failed with system error {error.NativeErrorCode}");
+        }
+    }
+
+    public async Task<int> ExitAsync(CancellationToken cancellationToken)
+    {
+        await process.WaitForExitAsync(cancellationToken);
+        return process.ExitCode;
+    }
+
+    /// <summary>Closes the server's input, which asks it to exit, and kills what is left after the grace period.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await IgnoringErrorsAsync(async () => await Input.DisposeAsync());
+        await IgnoringErrorsAsync(() => process.WaitForExitAsync().WaitAsync(Grace));
+        await IgnoringErrorsAsync(() => Task.Run(() => process.Kill(entireProcessTree: true)));
+        if (watchdog is not null)
+        {
+            await IgnoringErrorsAsync(() => hasOwnGroup ? watchdog.StandardInput.WriteLineAsync() : Task.Run(watchdog.Kill));
+            await IgnoringErrorsAsync(() => watchdog.WaitForExitAsync().WaitAsync(Grace));
+            await IgnoringErrorsAsync(async () => await watchdog.StandardInput.DisposeAsync());
+            watchdog.StandardOutput.Dispose();
+            watchdog.Dispose();
+        }
+
+        await Output.DisposeAsync();
+        await Error.DisposeAsync();
+        process.Dispose();
+    }
+
+    private static Process? StartWatchdog(int target)
+    {
+        try
+        {
+            return OperatingSystem.IsWindows()
+                ? null
+                : Process.Start(
+                    StartInfo([
+                        Shell,
+                        "-c",
+                        WatchdogScript,
+                        "mcp-watchdog",
+                        target.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                    ])
+                );
+        }
+        catch (Win32Exception)
+        {
+            // An image without a shell. The server still sees the end of its input.
+            return null;
+        }
+    }
+
+    private static ProcessStartInfo StartInfo(List<string> command)
+    {
+        var start = new ProcessStartInfo(command[0], command.Skip(1))
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            CreateNoWindow = true,
+        };
+        start.Environment.Clear();
+        foreach (var name in Inherited)
+        {
+            if (Environment.GetEnvironmentVariable(name) is { } value)
+            {
+                start.Environment[name] = value;
+            }
+        }
+
+        return start;
+    }
+
+    /// <summary>Finds a program as a shell does: a path is relative to the folder, and a bare name is searched in PATH.</summary>
+    private static string? Find(string program, string folder)
+    {
+        string[] extensions = OperatingSystem.IsWindows() ? [".exe", ".cmd", ".bat", ""] : [""];
+        var folders =
+            Path.GetFileName(program) != program
+                ? [folder]
+                : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
+        return folders
+            .SelectMany(one => extensions.Select(extension => Path.Combine(folder, one, program + extension)))
+            .FirstOrDefault(File.Exists);
+    }
+
+    private static async Task IgnoringErrorsAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (Exception error)
+            when (error is IOException or TimeoutException or InvalidOperationException or Win32Exception or AggregateException)
+        {
+            // The process has gone already, or the next step deals with it.
+        }
+    }
+}
