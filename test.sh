@@ -41,6 +41,7 @@ Broker and database tests run on real servers:
                     compose     the manual's commands that need Docker Compose or minutes
                     overlap     variants of what the ordinary run shows once: the sample's workers killed, a frozen
                                 broker node, every route of the monitor in every theme and width
+                    mcp         the MCP conformance suite and the TypeScript client, on a Node.js from npm
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
   --full          everything above, one after the other: about five hours

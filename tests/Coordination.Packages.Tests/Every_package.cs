@@ -11,6 +11,7 @@ public sealed class Every_package(Feed feed)
         "Coordination.Client",
         "Coordination.Contracts",
         "Coordination.Mcp",
+        "Coordination.Mcp.Server",
         "Coordination.Monitor",
         "Coordination.Operations",
         "Coordination.Persistence",

@@ -21,6 +21,7 @@ internal static class AffectedTests
         ["Faults.Node"] = ["Faults"],
         ["Faults.Sink"] = ["Faults"],
         ["Mcp.Worker"] = ["Mcp"],
+        ["Mcp.Server.Worker"] = ["Mcp.Server"],
         ["ScriptedProvider"] = ["Models"],
         ["Stored.Maker"] = ["Compatibility"],
         ["Telemetry.Worker"] = ["Telemetry"],

@@ -120,6 +120,7 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
             "Coordination.Monitor.Browser.Tests",
             Part.Where("long=overlap")
         ),
+        new("mcp", "the MCP conformance suite and the TypeScript client", "Coordination.Mcp.Server.Tests", Part.Where("long=mcp")),
         new("packages", "two builds of one commit, compared", "Coordination.Packages.Tests", Part.Where("long=packages"))
         {
             Environment = With("COORDINATION_PACK_TWICE", "1"),

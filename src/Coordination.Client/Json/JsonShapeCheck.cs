@@ -6,7 +6,10 @@ using static Coordination.Client.JsonShape;
 namespace Coordination.Client;
 
 /// <summary>One walk of <see cref="JsonShape.Problems"/> through a value. Where the agents' serializer accepts more than its schema says, so does this.</summary>
-internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
+/// <param name="root">The schema.</param>
+/// <param name="allowUnknownMembers">As for <see cref="JsonShape.Problems"/>.</param>
+/// <param name="constraint">Returns a further problem of a value under its schema, or null. With it, a value that is too large to check is refused.</param>
+internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers, Func<JsonElement, JsonElement, string?>? constraint = null)
 {
     private const int MaxDepth = 20;
     private const int MaxProblems = 50;
@@ -25,6 +28,8 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
 
     private void Check(JsonElement schema, JsonElement value, string path, int depth, bool isProperty)
     {
+        if (constraint is not null && problems.Count == 0 && (depth > MaxDepth || budget <= 0))
+            problems.Add(new(path, "It is too large or too deeply nested to be validated."));
         if (depth > MaxDepth || budget <= 0 || problems.Count >= MaxProblems)
             return;
         if (schema.ValueKind == JsonValueKind.False)
@@ -45,6 +50,10 @@ internal sealed class JsonShapeCheck(JsonElement root, bool allowUnknownMembers)
         {
             var expected = types.Distinct().Where(type => type != "null" || types.Count == 1).Select(Named);
             problems.Add(new(path, $"It must be {string.Join(" or ", expected)}; you gave {Named(kind)}."));
+        }
+        else if (constraint?.Invoke(schema, value) is { } violation)
+        {
+            problems.Add(new(path, violation));
         }
         // Beside anyOf .NET requires a type discriminator, even where the base type is read without one.
         else if (value.ValueKind == JsonValueKind.Object && !schema.TryGetProperty("anyOf", out _))

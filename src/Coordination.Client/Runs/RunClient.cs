@@ -276,6 +276,10 @@ public sealed class RunClient
     public Task<RunInfo> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         results.WaitAsync(runId, timeout, cancellationToken);
 
+    /// <summary>Submits a run, and executes a statement in the same commit.</summary>
+    internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement alongside, CancellationToken cancellationToken) =>
+        submissions.SubmitAsync(plan, options, cancellationToken, alongside);
+
     /// <summary>Returns the run's submission if it is a dead letter, otherwise null.</summary>
     internal async Task<ParkedSubmission?> ParkedAsync(Guid runId, CancellationToken cancellationToken) =>
         await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] ? letter : null;

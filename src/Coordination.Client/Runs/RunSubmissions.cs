@@ -17,7 +17,12 @@ internal sealed class RunSubmissions(
 {
     public static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
 
-    public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options, CancellationToken cancellationToken)
+    public async Task<Guid> SubmitAsync(
+        RunPlan plan,
+        SubmitOptions? options,
+        CancellationToken cancellationToken,
+        Statement? alongside = null
+    )
     {
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
@@ -26,7 +31,7 @@ internal sealed class RunSubmissions(
             await FindEarlierAsync(submission.Message, within: null, cancellationToken);
         }
 
-        await StoreAsync(submission, envelope, cancellationToken);
+        await StoreAsync(submission, envelope, cancellationToken, alongside);
         return submission.Message.RunId;
     }
 
@@ -187,10 +192,20 @@ internal sealed class RunSubmissions(
         }
     }
 
-    private async Task StoreAsync(LightSubmission submission, Envelope envelope, CancellationToken cancellationToken)
+    private async Task StoreAsync(
+        LightSubmission submission,
+        Envelope envelope,
+        CancellationToken cancellationToken,
+        Statement? alongside = null
+    )
     {
         await using var work = units.Create();
         RunCommands.Send(work, submission.Message, envelope);
+        if (alongside is not null)
+        {
+            work.Execute(alongside);
+        }
+
         try
         {
             await bodies.StoreAsync(submission.Message.RunId, submission.Bodies, isPayload: true, cancellationToken);

@@ -3,7 +3,6 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Runs;
-using Coordination.Host.Settings;
 using Coordination.Sagas.Consensus;
 
 namespace Coordination.Host.Ballots;

@@ -5,7 +5,6 @@ using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Runs;
 using Coordination.Host.Serving;
-using Coordination.Host.Settings;
 using Coordination.Sagas.Consensus;
 
 namespace Coordination.Host.Ballots;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Settings;
 using Coordination.Workers;
 
 namespace Coordination.Host.Budgets;

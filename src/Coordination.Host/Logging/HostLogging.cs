@@ -17,6 +17,7 @@ internal static class HostLogging
         logging.AddProvider(new WriterLog(terminal.Error, time, line));
         logging.SetMinimumLevel(verbose ? LogLevel.Debug : LogLevel.Information);
         logging.AddFilter("Microsoft", verbose ? LogLevel.Information : LogLevel.Warning);
+        logging.AddFilter("ModelContextProtocol", verbose ? LogLevel.Information : LogLevel.Error);
         logging.AddFilter("System.Net.Http", LogLevel.Warning);
         // MassTransit says each lost and found connection at Warning; its Information lines repeat the configuration.
         logging.AddFilter("MassTransit", verbose ? LogLevel.Debug : LogLevel.Warning);

@@ -63,6 +63,7 @@ internal static class HostCommand
                 );
                 if (settings.Monitor.Enabled)
                     MonitorHosting.ThrowIfOpen(settings.Monitor, MonitorHosting.Stage(settings));
+                McpHosting.ThrowIfOpen(settings);
                 return ServeAsync(invocation, settings, invocation.Arguments.GetValue(migrate), cancellationToken);
             }
         );
@@ -117,6 +118,8 @@ internal static class HostCommand
         Say($"Host started on {settings.Broker} and {settings.DatabaseName}. Health: {string.Join(", ", app.Urls)}/health/ready");
         if (settings.Monitor.Enabled)
             Say($"Monitor: {MonitorHosting.AddressOf(app, settings.Monitor)}");
+        if (settings.Mcp is { } mcp)
+            Say($"MCP server: the tools of {mcp.ToolsFile} at {mcp.Address ?? string.Join(", ", app.Urls.Select(url => $"{url}/mcp"))}");
         var consensus = app.Services.GetRequiredService<ConsensusOptions>();
         Say(
             settings.Configuration[SettingNames.ConsensusFile] is { Length: > 0 } file
@@ -147,9 +150,13 @@ internal static class HostCommand
         builder.Services.AddHostedService<UsageCounter>();
         if (settings.Monitor.Enabled)
             builder.AddMonitor(settings.Monitor);
+        if (settings.Mcp is not null)
+            builder.AddMcp(settings.Mcp, settings.Monitor);
         var app = builder.Build();
         if (settings.Monitor.Enabled)
             app.MapMonitor(settings.Monitor);
+        if (settings.Mcp is not null)
+            app.MapCoordinationMcpServer();
         app.MapHealth();
         return app;
     }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Settings;
 
 namespace Coordination.Host.Runs;
 

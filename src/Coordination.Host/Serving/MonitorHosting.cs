@@ -124,7 +124,7 @@ internal static class MonitorHosting
             .AddOpenIdConnect(options => SignIn.Configure(options, settings, oidc));
     }
 
-    private static IEnumerable<MonitorRole> Roles(ClaimsPrincipal user, OidcSettings oidc) =>
+    public static IEnumerable<MonitorRole> Roles(ClaimsPrincipal user, OidcSettings oidc) =>
         user.FindAll(oidc.RoleClaim)
             .Select(claim =>
                 MonitorRoles.Parse(

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Settings;
 using Coordination.Sagas.Consensus;
 
 namespace Coordination.Host.Ballots;

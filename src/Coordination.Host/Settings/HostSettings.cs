@@ -42,6 +42,9 @@ internal sealed record HostSettings
 
     public MonitorSettings Monitor { get; init; } = new();
 
+    /// <summary>Null if the host serves no MCP tools.</summary>
+    public McpSettings? Mcp { get; init; }
+
     public required IConfiguration Configuration { get; init; }
 
     /// <summary>The database in words, without secrets.</summary>

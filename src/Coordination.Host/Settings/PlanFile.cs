@@ -3,7 +3,6 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Settings;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Host.Runs;

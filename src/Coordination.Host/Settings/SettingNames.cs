@@ -23,6 +23,9 @@ internal static class SettingNames
     /// <summary>Whether and for whom the monitor is served.</summary>
     public const string Monitor = "Coordination:Monitor";
 
+    /// <summary>Which runs the host serves as MCP tools.</summary>
+    public const string Mcp = "Coordination:Mcp";
+
     public static IReadOnlyList<string> All { get; } =
     [
         Broker,
@@ -37,5 +40,6 @@ internal static class SettingNames
         Guard,
         ConsensusFile,
         Monitor,
+        Mcp,
     ];
 }

@@ -68,6 +68,8 @@ internal static class SettingsReader
             problems.AddRange(
                 ConsensusFile.Read(consensus, new ConsensusOptions()).Select(fault => $"{SettingNames.ConsensusFile}: {fault}")
             );
+        if (needs.HasFlag(Needs.Broker))
+            settings = settings with { Mcp = Mcp(configuration, settings.Monitor, problems) };
         if (needs.HasFlag(Needs.Database))
             settings = settings with { Database = Database(configuration, problems) };
         if (needs.HasFlag(Needs.Broker) && Broker(configuration, problems) is (var address, var uri))
@@ -134,6 +136,16 @@ internal static class SettingsReader
             settings.AllowAnonymous = null;
         problems.AddRange(settings.Faults(SettingNames.Monitor));
         return settings;
+    }
+
+    private static McpSettings? Mcp(IConfiguration configuration, MonitorSettings monitor, List<string> problems)
+    {
+        var before = problems.Count;
+        Section<McpSettings>(configuration, SettingNames.Mcp, problems);
+        if (problems.Count > before || configuration.GetSection(SettingNames.Mcp).Get<McpSettings>() is not { ToolsFile.Length: > 0 } mcp)
+            return null;
+        problems.AddRange(mcp.Faults(monitor));
+        return mcp;
     }
 
     private static void Urls(string urls, List<string> problems)

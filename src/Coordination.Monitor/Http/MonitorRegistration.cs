@@ -1,7 +1,4 @@
 using Coordination.Monitor;
-using Coordination.Persistence;
-using Coordination.Sagas.Consensus;
-using Coordination.Sagas.Runs;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -38,15 +35,5 @@ public static class MonitorRegistration
     }
 
     /// <summary>Adds the monitor's tables and views to the program's schema, for a process that migrates without serving it.</summary>
-    public static IServiceCollection AddMonitorSchema(this IServiceCollection services)
-    {
-        services.TryAddSingleton<ISchemaFollowUp, TeamRenewal>();
-        return services
-            // Its views are over the tables of these, whatever else is registered and when.
-            .AddSchemaModule<PostgresMessagingDbContext, SqliteMessagingDbContext>(SchemaModule.Messaging)
-            .AddSchemaModule<RunsDbContext, PostgresRunsDbContext, SqliteRunsDbContext>(RunsDbContext.Module)
-            .AddSchemaModule<ConsensusDbContext, PostgresConsensusDbContext, SqliteConsensusDbContext>(ConsensusDbContext.Module)
-            .AddWorkersSchema()
-            .AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
-    }
+    public static IServiceCollection AddMonitorSchema(this IServiceCollection services) => services.AddOperationsSchema();
 }

@@ -14,6 +14,17 @@ internal sealed class AnswerClaims(IUnitOfWorkFactory units)
     private static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(5);
     private readonly SqlDialect sql = units.Dialect;
 
+    /// <summary>Whether an answer has just been submitted.</summary>
+    public async Task<bool> IsTakenAsync(string subject, CancellationToken cancellationToken)
+    {
+        var query = new Statement(
+            $"SELECT 1 FROM {sql.Table("monitor_answer")} WHERE subject = @subject AND at >= {sql.NowPlus("@kept")}",
+            ("subject", subject, ColumnKind.Text),
+            ("kept", -(long)KeptFor.TotalMilliseconds, ColumnKind.Int64)
+        );
+        return (await units.QueryAsync(query, _ => true, cancellationToken)).Count > 0;
+    }
+
     /// <summary>Claims what is asked, with the commit of the answer.</summary>
     /// <param name="work">The unit of work that sends the answer.</param>
     /// <param name="subject">What is asked: another text for each time that it is asked.</param>

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
-namespace Coordination.Host.Ballots;
+namespace Coordination.Client;
 
 /// <summary>
 /// An object of a file somebody wrote by hand. Notes every member that is unknown, there twice or of another type, with its place, and goes on with what an
@@ -65,6 +65,10 @@ internal sealed class StrictObject
     /// <summary>The objects of a list below, none where it is absent.</summary>
     public IEnumerable<StrictObject> Objects(string member, string what, IReadOnlyList<string> members) =>
         Items(member, "objects").Select((item, i) => new StrictObject(item, $"{Place(member)}[{i}]", what, members, problems));
+
+    /// <summary>A member of any type; null where it is absent or null.</summary>
+    public JsonElement? Json(string member) =>
+        found.TryGetValue(member, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
 
     public string RequiredText(string member)
     {
@@ -206,7 +210,7 @@ internal sealed class StrictObject
 
     private bool HasFault(string member) => problems is [.., var last] && last.Path == Place(member);
 
-    private void Fault(string member, string rule, string code = ReasonCode.ContractInvalid) => Add(Place(member), rule, code);
+    public void Fault(string member, string rule, string code = ReasonCode.ContractInvalid) => Add(Place(member), rule, code);
 
     private void Add(string place, string rule, string code = ReasonCode.ContractInvalid) =>
         problems.Add(

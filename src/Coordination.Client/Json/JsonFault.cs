@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Coordination.Host.Settings;
+namespace Coordination.Client;
 
 /// <summary>Where a file stops being JSON, and why, in a line.</summary>
 internal static class JsonFault

@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using System.Text;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+
+namespace Coordination.Mcp.Server;
+
+/// <summary>Reads the runs behind tool calls. It checks no permissions.</summary>
+internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFactory units, RunsOptions? host = null)
+{
+    private const long MaxOutputBytes = 4 * 1024 * 1024;
+
+    private readonly TimeSpan keepEnded = (host ?? new RunsOptions()).KeepEnded;
+    private readonly SqlDialect sql = reads.Dialect;
+    private readonly RunQueries queries = new(units);
+    private readonly AnswerClaims claims = new(units);
+
+    /// <summary>Returns null until a host has accepted the run.</summary>
+    public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>
+        reads.FindAsync(
+            new Statement(
+                $"SELECT tenant, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {sql.Now}) FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run AND joined_run_id IS NULL",
+                ("run", id, ColumnKind.Uuid)
+            ),
+            row => new ToolRun(
+                id,
+                row.GetString(0),
+                row.GetString(1),
+                row.Text(2),
+                sql.ReadTime(row, 3),
+                row.IsDBNull(4) ? null : sql.ReadTime(row, 4)
+            )
+            {
+                Retained = sql.ReadTime(row, 5) - sql.ReadTime(row, 3) + keepEnded,
+            },
+            cancellationToken
+        );
+
+    /// <summary>Returns why a run that is not accepted never will be, ignoring rejections up to <paramref name="after"/>. Null if it may still be.</summary>
+    public async Task<string?> RejectionAsync(Guid id, DateTimeOffset? after, CancellationToken cancellationToken)
+    {
+        if (await queries.FindAsync(id, cancellationToken, after) is not { Status: "rejected" } rejected)
+            return null;
+        var problems = (rejected.Problems ?? default).AsItems().Take(10).Select(problem => problem.At("message").AsString()?.TrimEnd('.'));
+        return $"{rejected.Reason}: {string.Join("; ", problems)}";
+    }
+
+    public async Task<DateTimeOffset?> LastRejectedAsync(Guid id, CancellationToken cancellationToken) =>
+        (await queries.EarlierAsync(id, cancellationToken)).RefusedAt;
+
+    public async Task<ToolRun> WithQuestionsAsync(ToolRun run, CancellationToken cancellationToken)
+    {
+        var (questions, needsPerson) = (new List<RunQuestion>(), false);
+        foreach (var open in await runs.GetQuestionsAsync(run.Id, cancellationToken))
+        {
+            var asked = await StepQuestion.OfAsync(reads, run.Id, open.StepId, cancellationToken);
+            if (asked?.QuestionId != open.QuestionId || await claims.IsTakenAsync(asked.Subject, cancellationToken))
+                continue;
+            needsPerson = true;
+            if (!IsSafeguard(open.QuestionId))
+                questions.Add(
+                    new RunQuestion(
+                        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(asked.Subject)), 0, 12),
+                        open.StepId,
+                        open.Question,
+                        asked
+                    )
+                );
+        }
+        return run with { Questions = questions, NeedsPerson = needsPerson };
+    }
+
+    /// <summary>Returns how an ended run ended; null if it has been deleted since.</summary>
+    public async Task<RunOutcome?> OutcomeAsync(Guid id, CancellationToken cancellationToken)
+    {
+        var run = await queries.FindAsync(id, cancellationToken);
+        // Measure before loading: outputs may have up to 64 MB.
+        if (run?.Outputs.Values.Sum(BodyReference.WholeSizeOf) > MaxOutputBytes)
+        {
+            return new RunOutcome(
+                run!.Status,
+                null,
+                $"Run {id} is {run.Status}, but its output is larger than the limit of 4 MB. Do not repeat the call: the output is in the monitor."
+            );
+        }
+        if (run is { HasReferences: true })
+            run = await runs.GetAsync(id, cancellationToken);
+        return run switch
+        {
+            null => null,
+            { Status: "completed" } => new RunOutcome(
+                run.Status,
+                run.Outputs.Count == 1 ? run.Outputs.Values.Single() : ToolJson.Of(run.Outputs),
+                null
+            ),
+            _ => new RunOutcome(run.Status, run.Outputs.Count > 0 ? ToolJson.Of(run.Outputs) : null, Failure(run)),
+        };
+    }
+
+    /// <summary>The library asks these to protect against a model's mistakes, and an MCP client may let a model answer.</summary>
+    private static bool IsSafeguard(string questionId) =>
+        questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
+        || questionId.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal)
+        || questionId == InputRequired.MoreRunsQuestion;
+
+    private static string Failure(RunInfo run) =>
+        $"Run {run.RunId} ended as {run.Status}"
+        + (run.Reason is null ? "" : $" ({run.Reason})")
+        + (run.FailedStep is null ? "" : $" in step '{run.FailedStep}'")
+        + (run.Detail is null ? "." : $": {run.Detail}")
+        + (run.NotCompensated.Count == 0 ? "" : $" Not compensated: {string.Join(", ", run.NotCompensated)}.");
+}

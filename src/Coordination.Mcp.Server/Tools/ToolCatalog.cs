@@ -1,0 +1,96 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Persistence;
+
+namespace Coordination.Mcp.Server;
+
+/// <summary>The listed tools, completed with the schemas that their agents have announced.</summary>
+internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
+{
+    public ServedTool? Find(string? name) => tools.FirstOrDefault(tool => tool.Name == name);
+
+    /// <summary>Reads the registry on every call, so that a deployment of an agent shows at once on all hosts.</summary>
+    public async Task<IReadOnlyList<ResolvedTool>> ResolveAsync(Func<ServedTool, bool> filter, CancellationToken cancellationToken)
+    {
+        var chosen = tools.Where(filter).ToList();
+        string[] types = [.. chosen.Where(tool => tool.IsAgent).Select(tool => tool.Plan.Steps[0].AgentType)];
+        var sql = reads.Dialect;
+        var query = new Statement(
+            $"""
+            SELECT agent_type, contract, input_schema, output_schema, CASE WHEN retired_from <= {sql.Now} THEN 1 ELSE 0 END
+            FROM {sql.Table("coord_v1_agent_contracts")} WHERE {sql.AnyOf("agent_type", "@types")} ORDER BY contract
+            """,
+            ("types", types, ColumnKind.Text)
+        );
+        var announced =
+            types.Length == 0
+                ? []
+                : await reads.QueryAsync(
+                    query,
+                    row => new AnnouncedContract(
+                        row.GetString(0),
+                        row.GetString(1),
+                        Schema(row.Text(2)),
+                        Schema(row.Text(3)),
+                        row.GetInt32(4) == 1
+                    ),
+                    cancellationToken
+                );
+        return chosen.ConvertAll(tool => Resolve(tool, announced));
+    }
+
+    private static ResolvedTool Resolve(ServedTool tool, IReadOnlyList<AnnouncedContract> announced)
+    {
+        var step = tool.Plan.Steps[0];
+        var all = announced
+            .Where(one => tool.IsAgent && one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract))
+            .ToList();
+        // If all are retired, the host rejects the run and names the successor.
+        var current = all.TrueForAll(one => one.IsRetired) ? all.TakeLast(1).ToList() : all.FindAll(one => !one.IsRetired);
+        if (current is not [var contract])
+        {
+            return new ResolvedTool(tool, tool.InputSchema, tool.OutputSchema)
+            {
+                Fault =
+                    current.Count == 0
+                        ? null
+                        : $"Agent type '{step.AgentType}' has the contracts {string.Join(", ", current.Take(10).Select(one => one.Contract))}. The operator must name one in the tools file.",
+            };
+        }
+        var types = contract.Input is { } input ? JsonShape.Types(input) : [];
+        var bound = tool with { Plan = tool.Plan with { Steps = [step with { Contract = contract.Contract }] } };
+        return new ResolvedTool(bound, tool.InputSchema ?? contract.Input, tool.OutputSchema ?? contract.Output)
+        {
+            Fault =
+                types.Count == 0 || types.Contains("object")
+                    ? null
+                    : $"The input of agent type '{step.AgentType}' is not an object, so no run can call it. Its developer must wrap the input in a record.",
+        };
+    }
+
+    /// <summary>A team's schema may be any text. One that is not a plain JSON object counts as absent.</summary>
+    private static JsonElement? Schema(string? text) =>
+        text is not null && UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)) is { ValueKind: JsonValueKind.Object } schema ? schema : null;
+
+    private sealed record AnnouncedContract(string AgentType, string Contract, JsonElement? Input, JsonElement? Output, bool IsRetired);
+}
+
+/// <summary>A tool with the schemas that apply to it now. A null schema allows everything.</summary>
+internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonElement? Output)
+{
+    /// <summary>The argument that makes a call safe to repeat.</summary>
+    public const string RequestKey = "requestKey";
+
+    /// <summary>Why the tool cannot be called; null if it can.</summary>
+    public string? Fault { get; init; }
+
+    /// <summary>Whether the input has a member of that name itself, so that the key is also passed on.</summary>
+    public bool TakesRequestKey =>
+        Input is { } schema && JsonShape.Resolved(schema, schema).At("properties").At(RequestKey).ValueKind != JsonValueKind.Undefined;
+
+    public IReadOnlyList<ShapeProblem> Problems(JsonElement arguments) =>
+        Tool.InputSchema is { } own
+            ? new JsonShapeCheck(own, allowUnknownMembers: false, SchemaConstraints.Violation).Run(arguments, "arguments")
+        : Input is { } announced ? JsonShape.Problems(announced, arguments, "arguments")
+        : [];
+}

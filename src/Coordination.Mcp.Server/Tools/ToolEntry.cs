@@ -1,0 +1,164 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Sagas.Runs;
+
+namespace Coordination.Mcp.Server;
+
+/// <summary>Reads and validates one tool of the operator's file.</summary>
+internal static class ToolEntry
+{
+    public static readonly string[] Members =
+    [
+        "name",
+        "description",
+        "agentType",
+        "contract",
+        "plan",
+        "arguments",
+        "inputSchema",
+        "outputSchema",
+        "role",
+        "budget",
+        "deadlineMs",
+        "waitMs",
+    ];
+
+    private static readonly string[] PlanLimits = ["budget", "deadlineMs"];
+    private static readonly JsonElement NoArguments = ToolJson.Of(new { type = "object", additionalProperties = false });
+    private static readonly OrderedDictionary<string, MonitorRole> Roles = new(
+        MonitorRoles.All.Select(role => KeyValuePair.Create(MonitorRoles.NameOf(role), role)),
+        StringComparer.Ordinal
+    );
+
+    /// <summary>Returns null if the tool has no valid plan.</summary>
+    public static ServedTool? Read(StrictObject entry, List<Problem> problems)
+    {
+        var (name, description) = (entry.RequiredText("name"), entry.RequiredText("description"));
+        if (entry.Json("name") is { ValueKind: JsonValueKind.String } && !IsName(name))
+            entry.Fault("name", "must have 1 to 64 of the characters a-z A-Z 0-9 _ -");
+        if (name is ServedTool.Status or ServedTool.Cancel)
+            entry.Fault("name", $"is '{name}', which is reserved");
+        if (entry.Json("description") is { ValueKind: JsonValueKind.String } && string.IsNullOrWhiteSpace(description))
+            entry.Fault("description", "must tell a model what the tool does");
+        var role = entry.Word("role", MonitorRole.Operator, Roles);
+        var waitMs = entry.Json("waitMs") is null ? (int?)null : entry.Whole("waitMs", 0);
+        if (waitMs < 0 || waitMs > ServedTool.LongestWait.TotalMilliseconds)
+            entry.Fault("waitMs", $"must be from 0 to {ServedTool.LongestWait.TotalMilliseconds}");
+        if (entry.Json("outputSchema") is { ValueKind: not JsonValueKind.Object })
+            entry.Fault("outputSchema", "must be a JSON Schema, which is an object");
+        var input = entry.Json("inputSchema");
+        foreach (var (path, rule) in input is { } schema ? SchemaConstraints.Faults(schema) : [])
+            entry.Fault($"inputSchema{path}", rule);
+
+        var isAgent = entry.Json("agentType") is not null;
+        if (isAgent == entry.Json("plan") is not null)
+        {
+            entry.Fault("agentType", isAgent ? "and plan exclude each other" : "is missing: a tool needs agentType or plan");
+            return null;
+        }
+        if (entry.Json(isAgent ? "arguments" : "contract") is not null)
+            entry.Fault(isAgent ? "arguments" : "contract", isAgent ? "applies only to a plan" : "applies only to agentType");
+        if (PlanOf(entry, IsName(name) ? name : "tool", problems) is not { } plan)
+            return null;
+        return new ServedTool(name, description, plan)
+        {
+            IsAgent = isAgent,
+            Role = role,
+            Wait = waitMs is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
+            InputSchema = isAgent ? input : input ?? NoArguments,
+            OutputSchema = entry.Json("outputSchema"),
+            Bindings = isAgent ? [] : Bindings(entry, plan, input ?? NoArguments),
+        };
+    }
+
+    private static bool IsName(string name) =>
+        name.Length is >= 1 and <= 64 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-');
+
+    /// <summary>Builds the plan's JSON, and validates it as the host validates a submission.</summary>
+    private static RunPlan? PlanOf(StrictObject entry, string name, List<Problem> problems)
+    {
+        var step = new
+        {
+            id = "call",
+            agentType = entry.Json("agentType"),
+            contract = entry.Json("contract"),
+        };
+        if (JsonSerializer.SerializeToNode(entry.Json("plan") ?? ToolJson.Of(new { name, steps = new[] { step } })) is not JsonObject plan)
+        {
+            entry.Fault("plan", "must be an object, a plan");
+            return null;
+        }
+        foreach (var limit in PlanLimits.Where(limit => entry.Json(limit) is not null))
+        {
+            if (!plan.TryAdd(limit, JsonSerializer.SerializeToNode(entry.Json(limit))))
+                entry.Fault(limit, "is also set in the plan: keep one");
+        }
+        var contract = ContractCatalog.Find("run.submit.v2")!;
+        var message = JsonSerializer.SerializeToUtf8Bytes(
+            new
+            {
+                runId = Guid.AllBitsSet,
+                plan,
+                requester = name,
+            },
+            ToolJson.Options
+        );
+        var reading = ContractReader.Read(contract.Id, $"{contract.Minor}", message, BodyLimits.WholeMessage);
+        var read = reading.Ok ? ((SubmitRun)reading.Message!).Plan : null;
+        var found = read is null ? reading.Problems : PlanCheck.BeforeSubmission(read);
+        problems.AddRange(found.Select(problem => InFile(entry, problem)));
+        return found.Count == 0 ? read : null;
+    }
+
+    private static Problem InFile(StrictObject entry, Problem problem)
+    {
+        var prefix =
+            entry.Json("plan") is null && problem.Path.StartsWith("plan.steps[0].", StringComparison.Ordinal) ? "plan.steps[0]."
+            : PlanLimits.Any(limit => entry.Json(limit) is not null && problem.Path.StartsWith($"plan.{limit}", StringComparison.Ordinal))
+                ? "plan."
+            : "";
+        var path = entry.Place(problem.Path[prefix.Length..]);
+        var rule = problem.Message.StartsWith(problem.Path, StringComparison.Ordinal)
+            ? problem.Message[problem.Path.Length..]
+            : $": {problem.Message}";
+        return problem with { Path = path, Message = $"{path}{rule.TrimEnd('.')}." };
+    }
+
+    private static List<ArgumentBinding> Bindings(StrictObject entry, RunPlan plan, JsonElement schema)
+    {
+        const string Form = """must be an object such as { "STEP": { "MEMBER": "/ARGUMENT" } }""";
+        var bindings = new List<ArgumentBinding>();
+        var known = schema.At("properties").AsMembers().Select(property => property.Name).ToList();
+        var steps = entry.Json("arguments") ?? ToolJson.Of(new { });
+        if (steps.ValueKind != JsonValueKind.Object || steps.AsMembers().Any(step => step.Value.ValueKind != JsonValueKind.Object))
+        {
+            entry.Fault("arguments", Form);
+            return bindings;
+        }
+        foreach (var (id, member) in steps.AsMembers().SelectMany(step => step.Value.AsMembers().Select(member => (step.Name, member))))
+        {
+            var (step, pointer) = (plan.Steps.FirstOrDefault(step => step.Id == id), member.Value.AsString());
+            var fault =
+                step is null ? $"names no step of the plan{Nearest.Hint(id, plan.Steps.Select(one => one.Id))}"
+                : step.InputFrom?.ContainsKey(member.Name) is true ? "is also set by the step's inputFrom"
+                : pointer is null || JsonPointer.Fault(pointer) is not null ? "must be a JSON pointer into the arguments, such as \"/text\""
+                : ArgumentOf(pointer) is { } argument && !known.Contains(argument)
+                    ? $"reads '{argument}', which is not a property of inputSchema{Nearest.Hint(argument, known)}"
+                : null;
+            if (fault is not null)
+                entry.Fault($"arguments.{id}.{member.Name}", fault);
+            bindings.Add(new ArgumentBinding(id, member.Name, pointer ?? ""));
+        }
+        foreach (var unused in known.Where(name => !bindings.Exists(binding => (ArgumentOf(binding.Pointer) ?? name) == name)))
+            entry.Fault($"inputSchema.properties.{unused}", "reaches no step: add it to arguments");
+        return bindings;
+    }
+
+    /// <summary>Returns the argument that a pointer reads, or null if it reads all of them.</summary>
+    private static string? ArgumentOf(string pointer) =>
+        pointer.Split('/') is ["", var first, ..]
+            ? first.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)
+            : null;
+}

@@ -1,0 +1,20 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Coordination.Mcp.Server;
+
+internal static class ToolJson
+{
+    /// <summary>Writes text unescaped, because models read it and size limits count it.</summary>
+    public static readonly JsonSerializerOptions Options = new(JsonSerializerOptions.Web)
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
+
+    public static JsonElement Of(object value) => JsonSerializer.SerializeToElement(value, Options);
+
+    public static IEnumerable<JsonProperty> AsMembers(this JsonElement value) =>
+        value.ValueKind == JsonValueKind.Object ? value.EnumerateObject() : [];
+}

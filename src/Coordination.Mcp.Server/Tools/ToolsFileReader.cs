@@ -1,0 +1,61 @@
+using System.Text;
+using System.Text.Json;
+
+namespace Coordination.Mcp.Server;
+
+/// <summary>Reads the file that lists the tools, and reports all its faults with their lines.</summary>
+internal static class ToolsFileReader
+{
+    private const int MaxTools = 200;
+    private const int MaxBytes = 4 * 1024 * 1024;
+    private static readonly Encoding Utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+
+    public static (IReadOnlyList<ServedTool> Tools, IReadOnlyList<string> Faults) Read(string file)
+    {
+        try
+        {
+            if (new FileInfo(file) is { Exists: true, Length: > MaxBytes })
+                return ([], [$"{file} is larger than the limit of 4 MB."]);
+            var json = Utf8.GetBytes(File.ReadAllText(file, Utf8));
+            var lines = new JsonLines(json);
+            var problems = new List<Problem>();
+            var tools = Read(JsonElement.Parse(json), problems);
+            return (
+                tools,
+                [.. problems.Select(problem => $"{file}, line {lines.LineOf(problem.Path)}: {Text.Bounded(problem.Message, 1_000)}")]
+            );
+        }
+        catch (JsonException fault)
+        {
+            return ([], [Text.Bounded(JsonFault.In(file, fault), 1_000)]);
+        }
+        catch (DecoderFallbackException foreign)
+        {
+            return (
+                [],
+                [$"{file} is not in UTF-8: it has the byte 0x{Convert.ToHexString(foreign.BytesUnknown ?? [])}. Save it as UTF-8."]
+            );
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return ([], [$"{file} cannot be read: {error.Message}"]);
+        }
+    }
+
+    private static List<ServedTool> Read(JsonElement root, List<Problem> problems)
+    {
+        var file = new StrictObject(root, "", "a list of tools", ["tools"], problems);
+        var (tools, names) = (new List<ServedTool>(), new HashSet<string>(StringComparer.Ordinal));
+        foreach (var entry in file.Objects("tools", "a tool", ToolEntry.Members))
+        {
+            if (ToolEntry.Read(entry, problems) is not { } tool)
+                continue;
+            if (!names.Add(tool.Name))
+                entry.Fault("name", $"is '{tool.Name}', like that of an earlier tool");
+            tools.Add(tool);
+        }
+        if (problems.Count == 0 && tools.Count is 0 or > MaxTools)
+            file.Fault("tools", $"must list 1 to {MaxTools} tools");
+        return tools;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Net;
+
+namespace Coordination.Mcp.Server.Tests;
+
+public sealed class The_host(EmbeddedServer server)
+{
+    [Fact, Trait("needs", "servers")]
+    public async Task Serves_nothing_by_default_and_the_listed_tools_with_the_monitors_tokens()
+    {
+        using var installation = await Installation.CreateAsync();
+        var client = new RawClient(installation.Url, server.Issuer.Token(installation.Url, "ada", "support", "acme"));
+        await installation.StartHostAsync(("DOTNET_ENVIRONMENT", "Development"));
+        using (var response = await client.PostAsync("tools/list", new { }))
+            response.StatusCode.ShouldBe(HttpStatusCode.NotFound);
+        installation.KillAll();
+        await installation.StartHostAsync(installation.WithTokensOf(server.Issuer, EmbeddedServer.Tools));
+        await installation.StartWorkerAsync();
+
+        var id = await client.StartAsync("ask", new { id = "pay", requestKey = "k" });
+        var key = (await client.UntilAsync(id, "input_required"))["inputRequests"]!.AsObject().Single().Key;
+        await client.AnswerAsync(id, key, new { answer = true });
+
+        (await client.UntilAsync(id, "completed"))["result"]!.Text().ShouldBe("true");
+        (await client.StartAsync("ask", new { id = "pay", requestKey = "k" })).ShouldBe(id);
+        (await client.CallAsync("greet", new { })).Error().ShouldContain("'name' is missing");
+        var otherTenant = client with { Token = server.Issuer.Token(installation.Url, "ada", "support", "globex") };
+        $"{await otherTenant.GetAsync(id)}".ShouldContain("no such run");
+    }
+
+    [Theory]
+    [InlineData("tools.json", "Access to the MCP server is not configured")]
+    [InlineData(
+        "coordination.runtimeconfig.json",
+        "Coordination:Mcp:ToolsFile: coordination.runtimeconfig.json, line 2: runtimeOptions is not a member"
+    )]
+    public async Task Does_not_start_with_a_bad_file_or_without_an_issuer(string file, string fault)
+    {
+        var port = FreePort.Next();
+        string[] arguments = ["host", "--broker", $"amqp://a:b@127.0.0.1:{port}/", "--database", $"Host=127.0.0.1;Port={port}"];
+        using var host = ChildProcess.Dotnet(
+            "coordination.dll",
+            arguments,
+            ("Coordination__Mcp__ToolsFile", file),
+            ("ASPNETCORE_ENVIRONMENT", "Production")
+        );
+
+        var (code, output) = await host.EndAsync();
+
+        code.ShouldBe(2);
+        output.ShouldContain(fault);
+    }
+}
