@@ -1,4 +1,6 @@
+using System.Runtime.ExceptionServices;
 using Coordination.Persistence;
+using Microsoft.Data.Sqlite;
 
 namespace Coordination.Simulation;
 
@@ -31,6 +33,7 @@ internal sealed class Laboratory : IDisposable
         using var ground = Ground.Open(template, $"{seed}.db", scenario.Grace);
         var world = new World(scenario, dice, ground, metrics, bug, print);
         world.Trace(scenario.ToString());
+        AppDomain.CurrentDomain.FirstChanceException += OnException;
         try
         {
             new Pump(world.Time, MaxMoves).Run(world.RunAsync);
@@ -40,7 +43,15 @@ internal sealed class Laboratory : IDisposable
             world.Checks.Violated("run", e.ToString());
         }
 
+        AppDomain.CurrentDomain.FirstChanceException -= OnException;
         return new Result(scenario, world.Hash, world.Checks.Violations);
+
+        // The product treats an invalid statement like an outage and retries it, so the code behind it would silently go untested.
+        void OnException(object? sender, FirstChanceExceptionEventArgs thrown)
+        {
+            if (thrown.Exception is SqliteException { SqliteErrorCode: 1 } invalid && world.Checks.Violations.Count == 0)
+                world.Checks.Violated("sql", invalid.Message);
+        }
     }
 
     public void Dispose()

@@ -24,7 +24,7 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
     {
         var lanes = $"FROM {Table} c WHERE agent_type = @agent AND {Indexed}";
         const string Name = "turn_rank || '/' || tenant || '/' || fairness_key";
-        var cursors = sql.IsEmbedded ? "json_each(@cursors)" : "json_each_text(CAST(@cursors AS json))";
+        var cursors = sql.IsSqlite ? "json_each(@cursors)" : "json_each_text(CAST(@cursors AS json))";
 
         string First(string column, string within) =>
             $"(SELECT c.{column} {lanes} AND {Due}{within} ORDER BY c.turn_rank, c.tenant, c.fairness_key, c.{Age} LIMIT 1)";

@@ -62,7 +62,7 @@ internal sealed partial class ClaimStore
     )
     {
         var askedAt = time.GetTimestamp();
-        if (which == Waiting.Free && !sql.IsEmbedded)
+        if (which == Waiting.Free && !sql.IsSqlite)
         {
             return await turns.PickAsync(
                 units,

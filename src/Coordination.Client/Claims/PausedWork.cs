@@ -14,12 +14,16 @@ internal sealed class PausedWork : IDisposable
     private readonly IUnitOfWorkFactory units;
     private readonly SqlDialect sql;
     private readonly SemaphoreSlim slots = new(AtOnce, AtOnce);
-    private readonly TimedCache<ILookup<Guid, string>> all;
+    private readonly Cached<ILookup<Guid, string>> all;
 
     public PausedWork(IUnitOfWorkFactory units, TimeProvider time)
     {
         (this.units, sql) = (units, units.Dialect);
-        all = new(time, async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Scopes));
+        all = new(
+            time,
+            TimeSpan.FromSeconds(5),
+            async token => (await ReadAsync(new Statement(All), token)).ToLookup(row => row.RunId, row => row.Scopes)
+        );
     }
 
     /// <summary>Returns the work's scopes from a cache that is a few seconds old. That is sufficient until its deadline is reached.</summary>

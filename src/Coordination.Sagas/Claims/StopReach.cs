@@ -27,7 +27,7 @@ internal sealed record StoppableWork
 /// </summary>
 internal sealed class StopReach(KnownStops known, StopStore store, PausedWork held, TimeProvider time) : IDisposable
 {
-    private readonly TimedCache<IReadOnlyDictionary<string, string>> owners = new(time, store.OwnersAsync);
+    private readonly Cached<IReadOnlyDictionary<string, string>> owners = new(time, TimeSpan.FromSeconds(5), store.OwnersAsync);
 
     /// <summary>Returns the stops since the work's last accounted pause, with all its scopes; null if there were no stops.</summary>
     /// <param name="work">The work.</param>

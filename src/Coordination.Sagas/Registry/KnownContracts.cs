@@ -32,6 +32,8 @@ internal sealed class KnownContracts : IDisposable
             ("ago", -ContractStore.LiveForMs, ColumnKind.Int64)
         );
         admission = new(
+            time,
+            Fresh,
             async token => new ContractAdmission(
                 await units.QueryAsync(
                     closed,
@@ -43,12 +45,11 @@ internal sealed class KnownContracts : IDisposable
                     ),
                     token
                 )
-            ),
-            time
+            )
         );
     }
 
-    public ValueTask<ContractAdmission> GetAsync(CancellationToken cancellationToken) => admission.GetAsync(Fresh, cancellationToken);
+    public ValueTask<ContractAdmission> GetAsync(CancellationToken cancellationToken) => admission.GetAsync(cancellationToken);
 
     public void Dispose() => admission.Dispose();
 }

@@ -10,8 +10,9 @@ internal sealed class KnownTeams(TeamStore store, TimeProvider time) : IDisposab
     private static readonly TimeSpan JustRead = TimeSpan.FromMilliseconds(100);
 
     private readonly Cached<IReadOnlyDictionary<string, Team>> byLogin = new(
-        async token => (await store.ListAsync(token).ConfigureAwait(false)).ToDictionary(team => team.Login, StringComparer.Ordinal),
-        time
+        time,
+        Fresh,
+        async token => (await store.ListAsync(token).ConfigureAwait(false)).ToDictionary(team => team.Login, StringComparer.Ordinal)
     );
 
     /// <summary>Returns the team of a broker user or database role, or null if there is none.</summary>
@@ -21,7 +22,7 @@ internal sealed class KnownTeams(TeamStore store, TimeProvider time) : IDisposab
 
     /// <summary>Returns all teams by login.</summary>
     public ValueTask<IReadOnlyDictionary<string, Team>> GetAsync(CancellationToken cancellationToken) =>
-        byLogin.GetAsync(Fresh, cancellationToken);
+        byLogin.GetAsync(cancellationToken);
 
     public void Dispose() => byLogin.Dispose();
 }

@@ -11,7 +11,7 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
     /// <summary>Lists the teams by name. Embedded mode has none.</summary>
     public async Task<IReadOnlyList<Team>> ListAsync(CancellationToken cancellationToken)
     {
-        if (sql.IsEmbedded)
+        if (sql.IsSqlite)
         {
             return [];
         }

@@ -1,10 +1,12 @@
 namespace Coordination.Store;
 
 /// <summary>A value from the database that this process reloads when it is too old. Concurrent callers share one read.</summary>
-internal sealed class Cached<T>(Func<CancellationToken, Task<T>> read, TimeProvider time) : IDisposable
+internal sealed class Cached<T>(TimeProvider time, TimeSpan lifetime, Func<CancellationToken, Task<T>> read) : IDisposable
 {
     private readonly SemaphoreSlim reading = new(1, 1);
     private volatile Entry? last;
+
+    public ValueTask<T> GetAsync(CancellationToken cancellationToken) => GetAsync(lifetime, cancellationToken);
 
     /// <summary>Returns a value whose read started less than <paramref name="maxAge"/> before this call.</summary>
     public async ValueTask<T> GetAsync(TimeSpan maxAge, CancellationToken cancellationToken)

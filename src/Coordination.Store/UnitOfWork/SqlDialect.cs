@@ -87,4 +87,7 @@ public abstract class SqlDialect
 
     /// <summary>True for SQLite: one process, one writer, in-memory transport.</summary>
     public abstract bool IsEmbedded { get; }
+
+    /// <summary>Whether statements must use SQLite's syntax. The simulation uses it for several processes, which are not <see cref="IsEmbedded"/>.</summary>
+    internal virtual bool IsSqlite => IsEmbedded;
 }

@@ -49,4 +49,6 @@ internal sealed class BrokeredDialect : SqlDialect
     internal override bool IsMissingTable(DbException error) => inner.IsMissingTable(error);
 
     public override bool IsEmbedded => false;
+
+    internal override bool IsSqlite => true;
 }
