@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using ModelContextProtocol.Client;
 using ModelContextProtocol.Extensions.Tasks;
@@ -202,15 +204,55 @@ public sealed class A_call_of_a_tool(EmbeddedServer server)
     }
 
     [Fact]
-    public async Task Is_refused_while_it_is_unclear_which_contract_it_means()
+    public async Task Keeps_its_contract_during_a_rollout_until_the_old_one_is_deprecated_or_gone()
     {
         await server.QueryAsync(
-            "INSERT INTO agent_contract (agent_type, contract) VALUES ('versioned', 'versioned.v1'), ('versioned', 'versioned.v2')"
+            """
+            INSERT INTO agent_contract (agent_type, contract) VALUES ('versioned', 'versioned.v9'), ('versioned', 'versioned.v10');
+            INSERT INTO contract_schema (agent_type, contract, hash, input_schema, build, first_seen_at, last_seen_at) VALUES
+              ('versioned', 'versioned.v9', 'a', '{"required":["old"]}', '1', 0, 0), ('versioned', 'versioned.v10', 'b', '{"required":["new"]}', '2', 0, 0)
+            """
+        );
+        (await MissingAsync()).ShouldContain("old");
+
+        await server.QueryAsync(
+            "INSERT INTO contract_deprecation (agent_type, contract, deprecated_from) VALUES ('versioned', 'versioned.v9', 0)"
+        );
+        (await MissingAsync()).ShouldContain("new");
+
+        await server.QueryAsync("UPDATE contract_schema SET last_seen_at = 100000000 WHERE contract = 'versioned.v9'");
+        (await MissingAsync()).ShouldContain("old");
+
+        async Task<string> MissingAsync() => (await server.As("versioned").CallAsync("versioned", new { })).Error();
+    }
+
+    [Fact]
+    public async Task Finds_the_run_of_its_key_after_the_schema_has_changed()
+    {
+        var (client, arguments) = (server.As("returning"), new { requestKey = "k" });
+        await server.QueryAsync("INSERT INTO agent_type (agent_type, first_seen_at, claims) VALUES ('changing', 0, 1)");
+        var id = await client.StartAsync("changing", arguments);
+
+        await server.QueryAsync(
+            """
+            INSERT INTO agent_contract (agent_type, contract) VALUES ('changing', 'changing.v1');
+            INSERT INTO contract_schema (agent_type, contract, hash, input_schema, build, first_seen_at, last_seen_at)
+            VALUES ('changing', 'changing.v1', 'a', '{"required":["new"]}', '2', 0, 0)
+            """
         );
 
-        (await server.As("versioned").CallAsync("versioned", new { }))
-            .Error()
-            .ShouldContain("has the contracts versioned.v1, versioned.v2");
+        (await client.StartAsync("changing", arguments)).ShouldBe(id);
+        (await client.CallAsync("changing", new { requestKey = "other" })).Error().ShouldContain("'new' is missing");
+    }
+
+    [Fact]
+    public async Task Has_a_run_id_that_depends_on_a_secret_of_the_installation()
+    {
+        var id = await server.As("secret").StartAsync("sleep", new { seconds = 0, requestKey = "k" });
+
+        var secret = Encoding.UTF8.GetBytes((await server.QueryAsync("SELECT value FROM monitor_secret")).Single());
+        var hash = Convert.ToHexStringLower(HMACSHA256.HashData(secret, """["mcp","acme","mcp:secret","sleep","k"]"""u8));
+        (secret.Length, $"{id}"[..8]).ShouldBe((64, hash[..8]));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using Npgsql;
 
 namespace Coordination.Mcp.Server.Tests;
 
@@ -25,6 +26,33 @@ public sealed class The_host(EmbeddedServer server)
         (await client.CallAsync("greet", new { })).Error().ShouldContain("'name' is missing");
         var otherTenant = client with { Token = server.Issuer.Token(installation.Url, "ada", "support", "globex") };
         $"{await otherTenant.GetAsync(id)}".ShouldContain("no such run");
+    }
+
+    [Fact, Trait("needs", "servers")]
+    public async Task Returns_the_handle_of_an_accepted_run_when_the_database_fails_during_the_call()
+    {
+        var token = TestContext.Current.CancellationToken;
+        var database = new NpgsqlConnectionStringBuilder(await (await TestServers.Postgres(token)).NewInstallationAsync(token));
+        await using var proxy = new TcpProxy(database.Host!, database.Port);
+        (database.Host, database.Port) = ("127.0.0.1", proxy.Port);
+        using var installation = new Installation(
+            $"{await (await TestServers.Rabbit(token)).NewVirtualHostAsync(token)}",
+            database.ConnectionString
+        );
+        await installation.StartHostAsync(
+            ("DOTNET_ENVIRONMENT", "Development"),
+            ("Coordination__Mcp__ToolsFile", EmbeddedServer.Tools),
+            ("Coordination__Runs__AgentTypes__0", "sleeper")
+        );
+        var client = new RawClient(installation.Url, null) { HasTasks = false };
+        var first = (await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" }))["structuredContent"]!["runId"]!;
+
+        // Only a call that waits for its accepted run reads the run's questions.
+        proxy.CutAtRequest("question_id", times: int.MaxValue);
+        var repeated = await client.CallAsync("sleep", new { seconds = 600, requestKey = "k" });
+
+        proxy.Struck.ShouldBePositive();
+        repeated.Text().ShouldStartWith($"Run {first} is still running. Do not repeat the call.");
     }
 
     [Theory]

@@ -39,7 +39,8 @@ public sealed class When_a_model_calls_pinned_tools
         await site.StopHttpAsync();
         site.Touch("broken");
 
-        told[3].ShouldBe(told[0]);
+        told[3].ShouldStartWith("This call was not made again");
+        told[3].ShouldEndWith(told[0]);
         told[4].ShouldContain("status 4");
         (await TalkAsync(await context.NextAttemptAsync(), site.Load())).ShouldBe(told);
         site.Calls.Count.ShouldBe(4);

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -70,8 +71,17 @@ public sealed class When_schemas_are_compared
     [Fact]
     public void A_type_without_a_usable_schema_announces_none()
     {
-        AnnouncedSchema.Of(typeof(Colliding)).ShouldBeNull();
-        AnnouncedSchema.Of(Enumerable.Range(0, 29).Aggregate(typeof(int), (type, _) => type.MakeArrayType())).ShouldBeNull();
+        AnnouncedSchema.Of(typeof(Colliding), isInput: true).ShouldBeNull();
+        AnnouncedSchema.Of(Enumerable.Range(0, 29).Aggregate(typeof(int), (type, _) => type.MakeArrayType()), isInput: true).ShouldBeNull();
+    }
+
+    [Fact]
+    public void An_input_announces_the_limits_that_its_worker_validates()
+    {
+        var input = AnnouncedSchema.Of(typeof(Limited), isInput: true)!.Value.GetProperty("properties");
+        input.GetProperty("cents").GetRawText().ShouldBe("""{"type":"integer","minimum":1,"maximum":5000}""");
+        input.GetProperty("tags").GetProperty("maxItems").GetInt32().ShouldBe(3);
+        AnnouncedSchema.Of(typeof(Limited), isInput: false)!.Value.GetRawText().ShouldNotContain("max");
     }
 
     [Fact, Trait("req", "REG-03")]
@@ -103,6 +113,8 @@ public sealed class When_schemas_are_compared
             ),
         };
     }
+
+    private sealed record Limited([property: Range(1, 5_000)] int Cents, [property: MaxLength(3)] string[] Tags);
 
     private sealed record Colliding([property: System.Text.Json.Serialization.JsonPropertyName("b")] int A, int B);
 }

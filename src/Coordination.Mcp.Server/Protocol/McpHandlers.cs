@@ -52,7 +52,15 @@ internal sealed class McpHandlers(ToolCatalog catalog, ToolRuns runs, IHttpConte
     private async ValueTask<ListToolsResult> ListAsync(CancellationToken cancellationToken)
     {
         var viewer = Caller.Viewer;
-        var listed = await catalog.ResolveAsync(tool => viewer.Is(tool.Role), cancellationToken);
+        IReadOnlyList<ResolvedTool> listed;
+        try
+        {
+            listed = await catalog.ResolveAsync(tool => viewer.Is(tool.Role), cancellationToken);
+        }
+        catch (Exception error) when (Outage.Is(error))
+        {
+            throw new McpProtocolException(Unavailable, error, McpErrorCode.InternalError);
+        }
         var tools = listed.Select(tool => new Tool
         {
             Name = tool.Tool.Name,

@@ -5,21 +5,18 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Mcp.Server;
 
-/// <summary>A validated call of a tool, and the identity of its run. Pure.</summary>
+/// <summary>The identity of a call and of its run. Pure.</summary>
 /// <param name="Key">The caller's request key, or a new one.</param>
-/// <param name="RunId">Derived from tenant, caller, tool and key, so that every host computes the same.</param>
+/// <param name="RunId">A keyed hash of tenant, caller, tool and key. Every host computes the same, and no team can predict it and submit a run under it first.</param>
 /// <param name="Scope">The run's business scope: a hash of the key and the arguments. It stays the same when the operator changes the tool's plan.</param>
 /// <param name="Tenant">The run's tenant.</param>
-/// <param name="Plan">The plan with the arguments.</param>
-internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Tenant, RunPlan Plan)
+internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Tenant)
 {
     public const int MaxKeyLength = 200;
 
-    /// <exception cref="ToolRefusal">The call is invalid.</exception>
-    public static ToolCall Of(Caller caller, ResolvedTool tool, IDictionary<string, JsonElement> given)
+    /// <exception cref="ToolRefusal">The tenant or the key is invalid.</exception>
+    public static ToolCall Of(Caller caller, string tool, IDictionary<string, JsonElement> given, byte[] secret)
     {
-        if (tool.Fault is { } fault)
-            throw new ToolRefusal(fault);
         var tenant =
             caller.Tenant ?? throw new ToolRefusal($"Your token has several tenants. Name one in the HTTP header {Caller.TenantHeader}.");
         var key =
@@ -28,15 +25,8 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
                 : $"{Guid.NewGuid():N}";
         if (key is not { Length: > 0 and <= MaxKeyLength })
             throw new ToolRefusal($"{ResolvedTool.RequestKey} must be a string of 1 to {MaxKeyLength} characters.");
-        var arguments = ToolJson.Of(
-            given.Where(member => member.Key != ResolvedTool.RequestKey || tool.TakesRequestKey).ToDictionary(StringComparer.Ordinal)
-        );
-        if (tool.Problems(arguments) is { Count: > 0 } problems)
-            throw new ToolRefusal(
-                $"The arguments are invalid. {string.Join(" ", problems.Take(10).Select(problem => $"{problem.Path}: {problem.Message}"))}"
-            );
-
-        var id = SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(new[] { "mcp", tenant, caller.Requester, tool.Tool.Name, key }));
+        var arguments = ToolJson.Of(given.Where(member => member.Key != ResolvedTool.RequestKey).ToDictionary(StringComparer.Ordinal));
+        var id = HMACSHA256.HashData(secret, JsonSerializer.SerializeToUtf8Bytes(new[] { "mcp", tenant, caller.Requester, tool, key }));
         // Version 8 and the variant of RFC 9562.
         (id[6], id[8]) = ((byte)((id[6] & 0x0F) | 0x80), (byte)((id[8] & 0x3F) | 0x80));
         var runId = new Guid(id.AsSpan(0, 16), bigEndian: true);
@@ -56,6 +46,6 @@ internal sealed record ToolCall(string Key, Guid RunId, string Scope, string Ten
                 ],
             }
         );
-        return new ToolCall(key, runId, $"mcp/{hash[..32]}", tenant, tool.Tool.PlanFor(arguments));
+        return new ToolCall(key, runId, $"mcp/{hash[..32]}", tenant);
     }
 }

@@ -30,6 +30,3 @@ internal sealed record RunQuestion(string Key, string StepId, string Text, StepQ
 /// <param name="Output">The output of its last step or, if it has several last steps or is partial, the outputs by step id.</param>
 /// <param name="Error">Why the call did not succeed; null if it did.</param>
 internal sealed record RunOutcome(string Status, JsonElement? Output, string? Error);
-
-/// <summary>A request is refused. The message is for the caller.</summary>
-internal sealed class ToolRefusal(string message) : Exception(message);

@@ -16,6 +16,16 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     private readonly SqlDialect sql = reads.Dialect;
     private readonly RunQueries queries = new(units);
     private readonly AnswerClaims claims = new(units);
+    private byte[]? secret;
+
+    /// <summary>Returns the installation's key for run ids, which never changes.</summary>
+    public async Task<byte[]> SecretAsync(CancellationToken cancellationToken) =>
+        secret ??=
+            await reads.FindAsync(
+                new Statement($"SELECT value FROM {sql.Table("monitor_secret")} WHERE name = 'mcp-run-id'"),
+                row => Encoding.UTF8.GetBytes(row.GetString(0)),
+                cancellationToken
+            ) ?? throw new InvalidOperationException("The table monitor_secret has lost its row 'mcp-run-id'. Restore it from a backup.");
 
     /// <summary>Returns null until a host has accepted the run.</summary>
     public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
@@ -22,6 +23,7 @@ internal sealed class ToolRuns(
 {
     private const string Submit = "run.submit";
     private static readonly TimeSpan QuestionPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OutageAllowance = TimeSpan.FromSeconds(10);
     private static readonly int MaxAnswerBytes = new RunLimits().MaxAnswerBytes;
 
     private readonly AuditTrail audit = new(units);
@@ -49,7 +51,15 @@ internal sealed class ToolRuns(
             if (Interlocked.Increment(ref waiting) > maxWaiting)
                 throw new ToolRefusal($"The server is busy with {maxWaiting} waiting calls. This call started nothing; try again later.");
             var run = await SubmitAsync(caller, tool, arguments, entry, cancellationToken);
-            return await WaitAsync(caller, run, wait - time.GetElapsedTime(started), cancellationToken);
+            try
+            {
+                return await WaitAsync(caller, run, wait - time.GetElapsedTime(started), cancellationToken);
+            }
+            catch (Exception error) when (Outage.Is(error))
+            {
+                // The run is accepted. An error would make the caller start a second one, so it gets the handle.
+                return run;
+            }
         }
         finally
         {
@@ -57,8 +67,25 @@ internal sealed class ToolRuns(
         }
     }
 
-    /// <summary>Returns a run's state. If too many calls are waiting, it does not wait.</summary>
+    /// <summary>Returns a run's state. It retries during a short database outage, because clients stop polling at the first error.</summary>
     public async Task<ToolRun> StateAsync(Caller caller, string? id, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await StateOnceAsync(caller, id, wait - time.GetElapsedTime(started), cancellationToken);
+            }
+            catch (Exception error) when (Outage.Is(error) && time.GetElapsedTime(started) < OutageAllowance && !IsStopping)
+            {
+                await Task.Delay(QuestionPollInterval, time, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>If too many calls are waiting, this one does not wait.</summary>
+    private async Task<ToolRun> StateOnceAsync(Caller caller, string? id, TimeSpan wait, CancellationToken cancellationToken)
     {
         var run = await OwnAsync(caller, id, cancellationToken);
         if (wait <= TimeSpan.Zero)
@@ -137,16 +164,21 @@ internal sealed class ToolRuns(
         CancellationToken cancellationToken
     )
     {
-        var call = ToolCall.Of(caller, (await catalog.ResolveAsync(one => ReferenceEquals(one, tool), cancellationToken))[0], arguments);
+        var call = ToolCall.Of(caller, tool.Name, arguments, await reads.SecretAsync(cancellationToken));
         entry = entry with { RunId = call.RunId };
         var run = await reads.FindAsync(call.RunId, cancellationToken);
-        try
+        // Only a new run is validated: a repeated call gets its run even if the agent's schema has changed since.
+        if (run is null)
         {
-            run ??= await AcceptedAsync(caller, call, entry, cancellationToken);
-        }
-        catch (Exception error) when (Outage.Is(error))
-        {
-            throw Undecided(call, "The database is not responding");
+            var plan = (await catalog.ResolveAsync(one => ReferenceEquals(one, tool), cancellationToken))[0].PlanFor(arguments);
+            try
+            {
+                run = await AcceptedAsync(caller, call, plan, entry, cancellationToken);
+            }
+            catch (Exception error) when (Outage.Is(error))
+            {
+                throw Undecided(call, "The database is not responding");
+            }
         }
         if (caller.Owns(run.Requester, run.Tenant) && run.Scope == call.Scope)
             return run;
@@ -162,7 +194,13 @@ internal sealed class ToolRuns(
     }
 
     /// <summary>Submits the run and waits until a host accepts it, because only then can its id be looked up.</summary>
-    private async Task<ToolRun> AcceptedAsync(Caller caller, ToolCall call, AuditEntry entry, CancellationToken cancellationToken)
+    private async Task<ToolRun> AcceptedAsync(
+        Caller caller,
+        ToolCall call,
+        RunPlan plan,
+        AuditEntry entry,
+        CancellationToken cancellationToken
+    )
     {
         var rejectedBefore = await reads.LastRejectedAsync(call.RunId, cancellationToken);
         var options = new SubmitOptions
@@ -174,7 +212,7 @@ internal sealed class ToolRuns(
         };
         try
         {
-            await runs.SubmitWithAsync(call.Plan, options, audit.Line(entry), cancellationToken);
+            await runs.SubmitWithAsync(plan, options, audit.Line(entry), cancellationToken);
         }
         catch (ArgumentException invalid)
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 
 namespace Coordination.Mcp.Server;
@@ -17,7 +18,8 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
         var sql = reads.Dialect;
         var query = new Statement(
             $"""
-            SELECT agent_type, contract, input_schema, output_schema, CASE WHEN retired_from <= {sql.Now} THEN 1 ELSE 0 END
+            SELECT agent_type, contract, input_schema, output_schema, CASE WHEN retired_from <= {sql.Now} THEN 1 ELSE 0 END,
+              CASE WHEN deprecated_from IS NULL THEN 0 ELSE 1 END, announced_at
             FROM {sql.Table("coord_v1_agent_contracts")} WHERE {sql.AnyOf("agent_type", "@types")} ORDER BY contract
             """,
             ("types", types, ColumnKind.Text)
@@ -32,7 +34,9 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
                         row.GetString(1),
                         Schema(row.Text(2)),
                         Schema(row.Text(3)),
-                        row.GetInt32(4) == 1
+                        row.GetInt32(4) == 1,
+                        row.GetInt32(5) == 1,
+                        sql.Time(row, 6)
                     ),
                     cancellationToken
                 );
@@ -45,18 +49,9 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
         var all = announced
             .Where(one => tool.IsAgent && one.AgentType == step.AgentType && one.Contract == (step.Contract ?? one.Contract))
             .ToList();
-        // If all are retired, the host rejects the run and names the successor.
-        var current = all.TrueForAll(one => one.IsRetired) ? all.TakeLast(1).ToList() : all.FindAll(one => !one.IsRetired);
-        if (current is not [var contract])
-        {
-            return new ResolvedTool(tool, tool.InputSchema, tool.OutputSchema)
-            {
-                Fault =
-                    current.Count == 0
-                        ? null
-                        : $"Agent type '{step.AgentType}' has the contracts {string.Join(", ", current.Take(10).Select(one => one.Contract))}. The operator must name one in the tools file.",
-            };
-        }
+        if (all.Count == 0)
+            return new ResolvedTool(tool, tool.InputSchema, tool.OutputSchema);
+        var contract = Current(all);
         var types = contract.Input is { } input ? JsonShape.Types(input) : [];
         var bound = tool with { Plan = tool.Plan with { Steps = [step with { Contract = contract.Contract }] } };
         return new ResolvedTool(bound, tool.InputSchema ?? contract.Input, tool.OutputSchema ?? contract.Output)
@@ -68,11 +63,35 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
         };
     }
 
+    /// <summary>
+    /// Keeps a tool on its contract while a new version is rolled out, until the old one is deprecated or its workers are gone. If all are retired, the host
+    /// rejects the run and names the successor.
+    /// </summary>
+    private static AnnouncedContract Current(List<AnnouncedContract> contracts)
+    {
+        var aliveSince = contracts.Max(one => one.AnnouncedAt) - TimeSpan.FromSeconds(90);
+        return contracts
+            .OrderBy(one => one.IsRetired)
+            .ThenByDescending(one => one.AnnouncedAt > aliveSince)
+            .ThenBy(one => one.IsDeprecated)
+            .ThenBy(one => one.Contract.Length)
+            .ThenBy(one => one.Contract, StringComparer.Ordinal)
+            .First();
+    }
+
     /// <summary>A team's schema may be any text. One that is not a plain JSON object counts as absent.</summary>
     private static JsonElement? Schema(string? text) =>
         text is not null && UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)) is { ValueKind: JsonValueKind.Object } schema ? schema : null;
 
-    private sealed record AnnouncedContract(string AgentType, string Contract, JsonElement? Input, JsonElement? Output, bool IsRetired);
+    private sealed record AnnouncedContract(
+        string AgentType,
+        string Contract,
+        JsonElement? Input,
+        JsonElement? Output,
+        bool IsRetired,
+        bool IsDeprecated,
+        DateTimeOffset? AnnouncedAt
+    );
 }
 
 /// <summary>A tool with the schemas that apply to it now. A null schema allows everything.</summary>
@@ -88,7 +107,23 @@ internal sealed record ResolvedTool(ServedTool Tool, JsonElement? Input, JsonEle
     public bool TakesRequestKey =>
         Input is { } schema && JsonShape.Resolved(schema, schema).At("properties").At(RequestKey).ValueKind != JsonValueKind.Undefined;
 
-    public IReadOnlyList<ShapeProblem> Problems(JsonElement arguments) =>
+    /// <summary>Validates the arguments of a call, and returns its plan.</summary>
+    /// <exception cref="ToolRefusal">The tool is unavailable, or the arguments are invalid.</exception>
+    public RunPlan PlanFor(IDictionary<string, JsonElement> given)
+    {
+        if (Fault is not null)
+            throw new ToolRefusal(Fault);
+        var arguments = ToolJson.Of(
+            given.Where(member => member.Key != RequestKey || TakesRequestKey).ToDictionary(StringComparer.Ordinal)
+        );
+        return Problems(arguments) is { Count: > 0 } problems
+            ? throw new ToolRefusal(
+                $"The arguments are invalid. {string.Join(" ", problems.Take(10).Select(problem => $"{problem.Path}: {problem.Message}"))}"
+            )
+            : Tool.PlanFor(arguments);
+    }
+
+    private IReadOnlyList<ShapeProblem> Problems(JsonElement arguments) =>
         Tool.InputSchema is { } own
             ? new JsonShapeCheck(own, allowUnknownMembers: false, SchemaConstraints.Violation).Run(arguments, "arguments")
         : Input is { } announced ? JsonShape.Problems(announced, arguments, "arguments")

@@ -34,7 +34,7 @@ public sealed class McpResult
     public static McpResult FromValue(object value) => new(Structured(JsonSerializer.SerializeToElement(value, AgentJson.Options)));
 
     /// <summary>Returns what a model is told: text where possible, and images and audio as media.</summary>
-    internal object ForModel()
+    internal object ForModel(string? preface = null)
     {
         var contents = Json.At("content").AsItems().Select(ContentOf).ToList();
         if (contents.Count == 0 && StructuredContent is { } structured)
@@ -45,6 +45,11 @@ public sealed class McpResult
         if (IsError)
         {
             contents.Insert(0, new TextContent("The tool reported an error."));
+        }
+
+        if (preface is not null)
+        {
+            contents.Insert(0, new TextContent(preface));
         }
 
         return contents.TrueForAll(content => content is TextContent)

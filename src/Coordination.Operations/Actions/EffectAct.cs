@@ -93,7 +93,7 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
                 new BodyProblem(
                     "RESULT_MISSING",
                     "parameters.result",
-                    $"The step needs the call's return value to continue. Give it as the result, for example {JsonShape.Example(schema)}."
+                    $"The step needs the call's return value to continue. Give it as the result, for example {JsonShape.Example(schema) ?? "\"done\""}."
                 ),
             ]
             : [];

@@ -47,7 +47,7 @@ internal sealed record SchemaChange(
     IReadOnlyList<string> Differences
 );
 
-/// <summary>The latest announced JSON Schemas of a contract, as JSON text. Null: none was announced.</summary>
+/// <summary>The current JSON Schemas of a contract, as JSON text. Null: none was announced.</summary>
 internal sealed record SchemaTexts(string? Input, string? Output);
 
 /// <summary>Reads contracts with their deprecations and schema changes.</summary>

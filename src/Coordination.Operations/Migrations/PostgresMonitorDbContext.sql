@@ -538,3 +538,9 @@ CREATE INDEX ix_monitor_usage_source_watched ON coordination.monitor_usage_sourc
 
 INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
 VALUES ('20261229100200_Usage', '10.0.15');
+
+CREATE TABLE coordination.monitor_secret (name text NOT NULL PRIMARY KEY, value text NOT NULL);
+INSERT INTO coordination.monitor_secret (name, value) VALUES ('mcp-run-id', gen_random_uuid()::text || gen_random_uuid()::text);
+
+INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
+VALUES ('20261229100300_Secrets', '10.0.15');

@@ -380,3 +380,9 @@ CREATE INDEX ix_monitor_usage_source_watched ON monitor_usage_source (id) WHERE 
 
 INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
 VALUES ('20261229100200_Usage', '10.0.15');
+
+CREATE TABLE monitor_secret (name TEXT NOT NULL PRIMARY KEY, value TEXT NOT NULL);
+INSERT INTO monitor_secret (name, value) VALUES ('mcp-run-id', hex(randomblob(32)));
+
+INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
+VALUES ('20261229100300_Secrets', '10.0.15');

@@ -19,6 +19,8 @@ internal sealed class RegistryReads(Reads reads)
     public const int DefaultDays = 7;
     public const int MaxRows = 10_000;
     private const int MaxSeen = 50_000;
+    private const string UnnamedContracts =
+        "The agent type has several contracts, so steps that name none appear only among the users of the agent type.";
     private static readonly TimeSpan StaleAfter = TimeSpan.FromMinutes(2);
     private readonly SqlDialect sql = reads.Dialect;
     private readonly string usage = reads.Dialect.Table("monitor_usage");
@@ -102,6 +104,8 @@ internal sealed class RegistryReads(Reads reads)
             throw Refusal.NotFound(
                 $"No {UsageKinds.Label(kind)} '{Text.Bounded(name, 200)}' is declared, and no use of it was counted in the last {UsageDays.Max} days"
             );
+        if (kind == UsageKinds.Contract && await HasSiblingAsync(name, cancellationToken))
+            period = period with { Caveat = $"{period.Caveat} {UnnamedContracts}".TrimStart() };
         return new UsageReport(
             kind,
             name,
@@ -111,6 +115,18 @@ internal sealed class RegistryReads(Reads reads)
             rows.Count > query.Limit
         );
     }
+
+    private async Task<bool> HasSiblingAsync(string contract, CancellationToken cancellationToken) =>
+        await reads.FindAsync(
+            new Statement(
+                $"SELECT o.contract FROM {sql.Table("agent_contract")} c JOIN {sql.Table("agent_contract")} o "
+                    + "ON o.agent_type = c.agent_type AND o.contract <> c.contract WHERE c.contract = @contract LIMIT 1",
+                ("contract", contract, ColumnKind.Text)
+            ),
+            row => row.GetString(0),
+            cancellationToken
+        )
+            is not null;
 
     private UsageRow RowOf(DbDataReader row)
     {

@@ -164,6 +164,7 @@ internal static class TableRights
         "monitor_projection",
         "monitor_run",
         "monitor_run_source",
+        "monitor_secret",
         "monitor_turn",
         "monitor_usage",
         "monitor_usage_declared",

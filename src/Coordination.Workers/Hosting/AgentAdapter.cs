@@ -57,7 +57,11 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     public override bool Compensates => typeof(TAgent).IsAssignableTo(typeof(ICompensatingAgent<TInput, TOutput>));
 
     public override ContractSchemas Schemas =>
-        field ??= new() { Input = AnnouncedSchema.Of(typeof(TInput)), Output = AnnouncedSchema.Of(typeof(TOutput)) };
+        field ??= new()
+        {
+            Input = AnnouncedSchema.Of(typeof(TInput), isInput: true),
+            Output = AnnouncedSchema.Of(typeof(TOutput), isInput: false),
+        };
 
     public override async Task<JsonElement> ExecuteAsync(
         IServiceProvider services,

@@ -1,7 +1,10 @@
 using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.Workers;
 
@@ -12,15 +15,16 @@ internal static class AnnouncedSchema
     private const int MostDepth = 28;
     private const int MostBytes = 32 * 1024;
 
-    private static readonly JsonSchemaExporterOptions WithDescriptions = new() { TransformSchemaNode = Describe };
-
     /// <summary>Returns null if the type has no schema that fits an announcement. The agent works without one.</summary>
-    public static JsonElement? Of(Type type)
+    public static JsonElement? Of(Type type, bool isInput)
     {
         try
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(
-                AgentJson.Options.GetJsonSchemaAsNode(type, WithDescriptions),
+                AgentJson.Options.GetJsonSchemaAsNode(
+                    type,
+                    new JsonSchemaExporterOptions { TransformSchemaNode = (context, schema) => Annotate(context, schema, isInput) }
+                ),
                 AgentJson.Options
             );
             return json.Length > MostBytes ? null : JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MostDepth });
@@ -32,18 +36,57 @@ internal static class AnnouncedSchema
         }
     }
 
-    private static JsonNode Describe(JsonSchemaExporterContext context, JsonNode schema)
+    private static JsonNode Annotate(JsonSchemaExporterContext context, JsonNode schema, bool isInput)
     {
-        var property = context.PropertyInfo;
-        var description = new[] { property?.AttributeProvider, property?.AssociatedParameter?.AttributeProvider, context.TypeInfo.Type }
-            .SelectMany(source => source?.GetCustomAttributes(typeof(DescriptionAttribute), inherit: true) ?? [])
-            .OfType<DescriptionAttribute>()
-            .FirstOrDefault();
-        if (description is not null && schema is JsonObject described)
+        if (schema is not JsonObject keywords)
         {
-            described["description"] = description.Description;
+            return schema;
         }
 
-        return schema;
+        var property = context.PropertyInfo;
+        var attributes = new[]
+        {
+            context.TypeInfo.Type,
+            property?.AssociatedParameter?.AttributeProvider,
+            property?.AttributeProvider,
+        }.SelectMany(source => source?.GetCustomAttributes(inherit: true) ?? []);
+        // A worker always validates the input's own members. It validates deeper ones only on request, and outputs never.
+        var isValidated = isInput && context.Path is ["properties", _];
+        foreach (var attribute in attributes)
+        {
+            if (attribute is DescriptionAttribute description)
+            {
+                keywords["description"] = description.Description;
+            }
+
+            foreach (var (keyword, limit) in isValidated ? Limits(attribute, context.TypeInfo) : [])
+            {
+                keywords[keyword] = limit;
+            }
+        }
+
+        return keywords;
+    }
+
+    private static IEnumerable<(string Keyword, double Limit)> Limits(object attribute, JsonTypeInfo member)
+    {
+        var unit =
+            member.Type == typeof(string) ? "Length"
+            : member.Kind == JsonTypeInfoKind.Enumerable ? "Items"
+            : null;
+        (string Keyword, double Limit)[] limits = attribute switch
+        {
+            RangeAttribute { Minimum: int or double, Maximum: int or double } range when unit is null =>
+            [
+                (range.MinimumIsExclusive ? "exclusiveMinimum" : "minimum", Convert.ToDouble(range.Minimum, CultureInfo.InvariantCulture)),
+                (range.MaximumIsExclusive ? "exclusiveMaximum" : "maximum", Convert.ToDouble(range.Maximum, CultureInfo.InvariantCulture)),
+            ],
+            StringLengthAttribute text when unit is not null => [($"min{unit}", text.MinimumLength), ($"max{unit}", text.MaximumLength)],
+            LengthAttribute length when unit is not null => [($"min{unit}", length.MinimumLength), ($"max{unit}", length.MaximumLength)],
+            MinLengthAttribute least when unit is not null => [($"min{unit}", least.Length)],
+            MaxLengthAttribute { Length: >= 0 } most when unit is not null => [($"max{unit}", most.Length)],
+            _ => [],
+        };
+        return limits.Where(one => double.IsFinite(one.Limit));
     }
 }

@@ -21,6 +21,9 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
+    /// <summary>Converts the first result of a write when the model repeats the call in a later turn, and the call is therefore not made.</summary>
+    public Func<object?, object?>? WhenDuplicate { get; init; }
+
     /// <summary>Whether an equal call in a later turn is made again. Setting a value back to an earlier one must not be taken for a duplicate.</summary>
     private bool IsRepeatable =>
         tool.Class == EffectClass.Pure || (tool.Class == EffectClass.Idempotent && UndeclaredRepetition is not null);
@@ -33,19 +36,20 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         try
         {
             var first = FirstIntent(arguments);
-            var intent = Repeated(first, call);
+            var intent = IsRepeatable ? Repeated(first, call) : first;
             if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
             {
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
             var result = await PerformAsync(intent with { TargetCheck = TargetCheck }, arguments);
-            if (call is not null && IsRepeatable)
+            if (call is null || (!IsRepeatable && WhenDuplicate is null))
             {
-                reads.Add(first.Key, call);
+                return result;
             }
 
-            return result;
+            reads.Add(first.Key, call);
+            return !IsRepeatable && reads.Before(first.Key, call) > 0 ? WhenDuplicate!(result) : result;
         }
         catch (ArgumentException wrong)
         {

@@ -13,6 +13,8 @@ namespace Coordination.Workers;
 internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRecord> journal, Func<EffectSession> session) : IOfflineReplay
 {
     /// <summary>A recorded failure never goes away, so a loop that retries it would not end. In a worker, the attempt's timeout ends it.</summary>
+    private const string UnrecordedRead =
+        "The step had not ended, and a read that was under way or interrupted has no record. If the code is unchanged, export the run again after the step has ended.";
     private const int MaxRequestsOfFailure = 100;
 
     private readonly Lock gate = new();
@@ -56,7 +58,15 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             if (refusal is null && (known is null || move == EffectMove.Conflict))
             {
                 var unused = known is null ? Unused() : calls.FindAll(call => call.State.Key == intent.Key);
-                throw Raise(Divergence.OfCall(intent, unused, prompts, Ending));
+                var difference = Divergence.OfCall(intent, unused, prompts, Ending);
+                throw Raise(
+                    intent.Tool.Class == EffectClass.Pure && step is { Failure: null, Status: not "completed" }
+                        ? difference with
+                        {
+                            Hint = $"{difference.Hint} {UnrecordedRead}".TrimStart(),
+                        }
+                        : difference
+                );
             }
 
             requested.Add(intent.Key);

@@ -29,7 +29,7 @@ public sealed class When_a_contract_changes(Chromium chromium)
         await Axe.ShouldPassAsync(page, "contracts");
         var row = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "mail.v1" });
         await row.GetByTestId("schemas").ClickAsync();
-        await Assertions.Expect(page.GetByTestId("schemas-dialog")).ToContainTextAsync("\"<b>recipient</b>\"");
+        await Assertions.Expect(page.GetByTestId("schemas-dialog")).ToContainTextAsync("\"to\"");
         await Shots.TakeAsync(page, "contract-schemas");
         await page.Keyboard.PressAsync("Escape");
         await page.GetByTestId("accept").ClickAsync();

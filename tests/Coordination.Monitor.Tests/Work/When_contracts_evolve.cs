@@ -144,6 +144,7 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
         var change = Rows(await host.GetAsync("contracts?agentType=refund"))[1].GetProperty("changes").EnumerateArray().Single();
         change.GetProperty("differences").Deserialize<string[]>().ShouldBe(["input: field 'cents' was renamed to 'amount'"]);
         warnings.Lines.Where(line => line.Contains("without a new version: input: field 'cents' was renamed")).ShouldHaveSingleItem();
+        Text(await host.GetAsync("contracts/schemas?contract=refund.v2"), "input")!.ShouldContain("cents");
         (await EndAsync(Plan.Named("other").Step("one", "coder", new Job { Do = "ok" }))).Status.ShouldBe("completed");
 
         (
@@ -169,6 +170,7 @@ public abstract class When_contracts_evolve(bool postgres) : IAsyncLifetime
             )
         ).Text.ShouldContain("\"changes\":[]");
         await Eventually.Until(async () => (await EndAsync(Refund())).Status == "completed", Patience, "an accepted plan", Stop);
+        Text(await host.GetAsync("contracts/schemas?contract=refund.v2"), "input")!.ShouldNotContain("cents");
     }
 
     [Fact, Trait("req", "REG-07")]

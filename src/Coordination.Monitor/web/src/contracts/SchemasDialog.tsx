@@ -32,7 +32,7 @@ export const SchemasDialog = ({ of: { agentType, contract }, onClose }: { of: Co
   return (
     <Dialog title="Schemas" onClose={onClose} testId="schemas-dialog" footer={<Button onClick={onClose}>Back</Button>}>
       <p>
-        As last announced for <Untrusted text={contract} />.
+        The current schemas of <Untrusted text={contract} />.
       </p>
       <View query={query} what="the schemas">
         {schemas => (
