@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Testing;
 using Coordination.Workers;
 using Npgsql;
 using static Coordination.Host.Tests.Isolation.PayingTeams;
@@ -174,17 +175,27 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
     public async Task A_call_without_a_budget_makes_two_round_trips_like_an_unpaid_effect_and_a_covered_call_three()
     {
         const int Each = 30;
+        var (effects, calls, covered) = (new List<int>(), new List<int>(), new List<int>());
 
-        var free = await RoundTripsAsync("tin-free", new Purchase(Each, Effects: Each));
-        var covered = await RoundTripsAsync("tin-work", new Purchase(Each));
+        // The worker's polls and lease renewals add to some counts, and on a busy machine to all of a series. They never subtract.
+        await Eventually.Until(
+            async () =>
+            {
+                var free = await RoundTripsAsync("tin-free", new Purchase(Each, Effects: Each));
+                effects.AddRange(free.Take(Each));
+                calls.AddRange(free.Skip(Each));
+                covered.AddRange(await RoundTripsAsync("tin-work", new Purchase(Each)));
+                return effects.Min() <= 2 && calls.Min() <= 2 && covered.Min() <= 3;
+            },
+            TimeSpan.FromMinutes(3),
+            "calls with no more round trips than they need",
+            Cancel
+        );
 
-        (Usual(free.Take(Each)), Usual(free.Skip(Each)), Usual(covered)).ShouldBe((2, 2, 3));
+        (effects.Min(), calls.Min(), covered.Min()).ShouldBe((2, 2, 3));
 
         async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase) =>
             OutputOf(await CompletedAsync(teams.Tin, await teams.Tin.SubmitAsync(PlanOf(agentType, purchase), null, Cancel))).RoundTrips;
-
-        // The polls and lease renewals of the worker add to some calls, and on a busy machine to most.
-        static int Usual(IEnumerable<int> trips) => trips.Min();
     }
 
     private static async Task<RunInfo> CompletedAsync(RunClient client, Guid run)
