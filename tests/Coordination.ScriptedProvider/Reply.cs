@@ -18,6 +18,12 @@ public sealed record Reply
     /// <summary>The Retry-After header, rounded up to whole seconds.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
+    /// <summary>In a stream, runs before each word of text is sent, with the word's index. It paces or holds the stream.</summary>
+    public Func<int, CancellationToken, Task>? BeforeWord { get; init; }
+
+    /// <summary>In a stream, how it fails, and after how many words of text. With fewer words, it fails in place of its finish reason.</summary>
+    public (StreamFault How, int AfterWords)? Breaks { get; init; }
+
     public static Reply Of(params IEnumerable<ReplyItem> items) => new() { Items = [.. items] };
 
     public static Reply Text(string text) => Of(new TextItem(text));
@@ -31,6 +37,19 @@ public sealed record Reply
     public static Reply Filtered() => new() { Finish = Finish.Filtered };
 
     public static Reply Error(ProviderError error, TimeSpan? retryAfter = null) => new() { Failure = error, RetryAfter = retryAfter };
+}
+
+/// <summary>How a stream fails after its HTTP 200.</summary>
+public enum StreamFault
+{
+    /// <summary>The connection is reset.</summary>
+    Reset,
+
+    /// <summary>The response ends normally, as when a proxy gives up.</summary>
+    EarlyEnd,
+
+    /// <summary>The provider sends an error event.</summary>
+    ErrorEvent,
 }
 
 /// <summary>Why the model stopped.</summary>

@@ -85,20 +85,26 @@ public sealed class ScriptedProvider : IAsyncDisposable
         var request = Read(wire, new ModelRequest(wire.Format, await reader.ReadToEndAsync(context.RequestAborted), headers));
         requests.Enqueue(request);
 
-        var (status, body) = request.Refusal is { } refusal ? Error(wire, refusal) : await AnswerAsync(wire, request, context);
+        var (status, body, reply) = request.Refusal is { } refusal ? Error(wire, refusal) : await AnswerAsync(wire, request, context);
+        if (reply is not null && request.Json.Flag("stream") is true)
+        {
+            await EventStream.SendAsync(context, request, body, reply);
+            return;
+        }
+
         context.Response.StatusCode = status;
         context.Response.ContentType = "application/json";
         await context.Response.WriteAsync(body.ToJsonString(), context.RequestAborted);
     }
 
-    private async Task<(int Status, JsonNode Body)> AnswerAsync(IWire wire, ModelRequest request, HttpContext context)
+    private async Task<(int Status, JsonNode Body, Reply? Reply)> AnswerAsync(IWire wire, ModelRequest request, HttpContext context)
     {
         try
         {
             var reply = await script(request, context.RequestAborted);
             if (reply.RetryAfter is { } wait)
                 context.Response.Headers.RetryAfter = $"{Math.Ceiling(wait.TotalSeconds)}";
-            return reply.Failure is { } failure ? Error(wire, Errors.Of(failure, request)) : (200, wire.Write(request, reply));
+            return reply.Failure is { } failure ? Error(wire, Errors.Of(failure, request)) : (200, wire.Write(request, reply), reply);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !context.RequestAborted.IsCancellationRequested)
         {
@@ -121,14 +127,8 @@ public sealed class ScriptedProvider : IAsyncDisposable
         if (body is null)
             return request with { Refusal = new("json", "The request body is not a JSON object.") };
 
-        request = wire.Read(request with { Model = body.Text("model") ?? "" }, body);
-        return request.Refusal is null && body.Flag("stream") is true
-            ? request with
-            {
-                Refusal = new("streaming", "The scripted provider does not support streaming. Use GetResponseAsync."),
-            }
-            : request;
+        return wire.Read(request with { Model = body.Text("model") ?? "" }, body);
     }
 
-    private static (int Status, JsonNode Body) Error(IWire wire, Refusal error) => (error.Status, Errors.Body(wire.Format, error));
+    private static (int Status, JsonNode Body, Reply? Reply) Error(IWire wire, Refusal error) => (error.Status, Errors.Body(wire.Format, error), null);
 }

@@ -50,6 +50,9 @@ internal sealed record EffectIntent
     /// </summary>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
+    /// <summary>Whether the agent has seen a part of the call's result. If the call then fails, the step replays instead of retrying in place.</summary>
+    public Func<bool>? HasPartialResult { get; init; }
+
     /// <summary>The caller's own token. If it interrupts the call, the target has not failed.</summary>
     public CancellationToken Cancellation { get; init; }
 

@@ -105,6 +105,10 @@ internal sealed class EffectSession
         }
     }
 
+    /// <summary>The signal that replays the step when a failed call may be retried, so that the agent forgets the parts that it has seen.</summary>
+    public SuspendSignal ReplayAfterFailure(string key) =>
+        new(new Wait.Backoff(Find(key)?.RetryAt ?? journal.Now, Find(key)?.Detail ?? "A streamed call failed."));
+
     public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
         SuspendableAsync(async () =>
         {
@@ -244,6 +248,11 @@ internal sealed class EffectSession
                     {
                         Failures.Rely(made);
                         return made;
+                    }
+
+                    if (intent.HasPartialResult?.Invoke() is true)
+                    {
+                        throw ReplayAfterFailure(intent.Key);
                     }
 
                     break;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -28,19 +29,23 @@ internal sealed class FallbackChatClient(IReadOnlyList<IChatClient> models) : IC
     {
         var index = Chosen;
         var response = await models[index].GetResponseAsync(messages, OptionsFor(index, options), cancellationToken);
-        if (index > 0 && response.ConversationId is { } id)
-        {
-            response.ConversationId = $"{StoredByFallback}:{index}:{id}";
-        }
-
+        response.ConversationId = Marked(index, response.ConversationId);
         return response;
     }
 
-    public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+    public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
-        CancellationToken cancellationToken = default
-    ) => models[Chosen].GetStreamingResponseAsync(messages, OptionsFor(Chosen, options), cancellationToken);
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var index = Chosen;
+        await foreach (var update in models[index].GetStreamingResponseAsync(messages, OptionsFor(index, options), cancellationToken))
+        {
+            update.ConversationId = Marked(index, update.ConversationId);
+            yield return update;
+        }
+    }
 
     /// <summary>Function invocation inside any of the models would bypass the journal, so it is found wherever it is.</summary>
     public object? GetService(Type serviceType, object? serviceKey = null) =>
@@ -56,6 +61,9 @@ internal sealed class FallbackChatClient(IReadOnlyList<IChatClient> models) : IC
             model.Dispose();
         }
     }
+
+    private static string? Marked(int index, string? conversation) =>
+        index > 0 && conversation is not null ? $"{StoredByFallback}:{index}:{conversation}" : conversation;
 
     /// <summary>A model name in the options is meant for the first model.</summary>
     private ChatOptions? OptionsFor(int index, ChatOptions? options)

@@ -20,10 +20,10 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
         session.Values.Calling(PromptHash.OfLastText(prompt));
-        return AnswerAsync(prompt, options, cancellationToken);
+        return AnswerAsync(prompt, options, stream: null, cancellationToken);
     }
 
-    private async Task<ChatResponse> AnswerAsync(IList<ChatMessage> prompt, ChatOptions? options, CancellationToken cancellationToken)
+    private async Task<ChatResponse> AnswerAsync(IList<ChatMessage> prompt, ChatOptions? options, AnswerStream? stream, CancellationToken cancellationToken)
     {
         // Ask<T> applies the client's check together with its own.
         if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)
@@ -31,7 +31,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
             return await new AnswerCheck(session, this).AskAsync(prompt, JudgeAsync, "Answer again.");
         }
 
-        var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken);
+        var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken, stream);
         if (session.Models.HasUnanswered)
         {
             session.Models.Answered(PromptHash.OfMessages(prompt));
@@ -57,9 +57,12 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        // A partial response cannot be journaled, so the whole response is fetched and then streamed to the caller.
-        var response = await GetResponseAsync(messages, options, cancellationToken);
-        foreach (var update in response.ToChatResponseUpdates())
+        var prompt = messages as IList<ChatMessage> ?? [.. messages];
+        session.Values.Calling(PromptHash.OfLastText(prompt));
+        var stream = new AnswerStream();
+        // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
+        var isLive = InnerClient.GetService<CheckedChatClient>() is null && EffectScope.Current is not { MustFinish: true };
+        await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, isLive ? stream : null, cancellationToken)))
         {
             yield return update;
         }
@@ -70,11 +73,13 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     /// <param name="options">The model's options.</param>
     /// <param name="legacyFormat">Makes the response format that an earlier release sent instead of the one in the options.</param>
     /// <param name="cancellationToken">The caller's token.</param>
+    /// <param name="stream">Takes the parts as they arrive; null asks for the whole answer.</param>
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
         IList<ChatMessage> prompt,
         ChatOptions? options,
         Func<ChatResponseFormat>? legacyFormat,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        AnswerStream? stream = null
     )
     {
         session.Suspension.ThrowIfRaised();
@@ -83,6 +88,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var tries = new ModelTries(session, InnerClient, prompt, options, ModelRoute.Of(InnerClient, options, price))
         {
             Check = AnswerCheck.Current(this),
+            Stream = stream,
         };
         return await tries.CallAsync(legacyFormat, cancellationToken);
     }

@@ -19,6 +19,9 @@ internal sealed class ModelTries(
     /// <summary>The check that will judge the answer, if any.</summary>
     public AnswerCheck? Check { get; init; }
 
+    /// <summary>Takes the answer's parts as they arrive, if the caller streams.</summary>
+    public AnswerStream? Stream { get; init; }
+
     /// <inheritdoc cref="JournaledChatClient.CallAsync"/>
     public async Task<(ChatResponse Response, bool IsLegacy)> CallAsync(
         Func<ChatResponseFormat>? legacyFormat,
@@ -31,7 +34,10 @@ internal sealed class ModelTries(
         var recorded = session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]);
         var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
         var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
-        for (var next = 0; ; next++)
+        var known = session.Find(key.Value);
+        var first = AfterBrokenStream(known, usable);
+        cause ??= first > 0 ? known!.Detail : null;
+        for (var next = first; ; next++)
         {
             var route = usable[next];
             try
@@ -46,6 +52,10 @@ internal sealed class ModelTries(
                 );
                 Answered(response, session.Find(key.Value)?.Args, usable, isFresh);
                 return (response, legacy is not null);
+            }
+            catch (RouteUnavailableException) when (Stream is { HasBegun: true })
+            {
+                throw session.Suspension.Raise(session.ReplayAfterFailure(key.Value));
             }
             catch (RouteUnavailableException unavailable)
             {
@@ -63,6 +73,12 @@ internal sealed class ModelTries(
             }
         }
     }
+
+    /// <summary>Returns the position of the model to ask first: the fallback, if the step has replayed because a stream broke.</summary>
+    private static int AfterBrokenStream(EffectState? known, List<ModelRoute> usable) =>
+        known is { Status: EffectStatus.NotDone } && AnswerStream.WasBroken(known)
+            ? (usable.FindLastIndex(route => route.To == ModelAddress.In(known.Args)) + 1) % usable.Count
+            : 0;
 
     /// <summary>Returns the models that may answer, and why the first of the chain may not.</summary>
     private (List<ModelRoute> Routes, string? Cause) Usable()
@@ -102,6 +118,7 @@ internal sealed class ModelTries(
         {
             Cancellation = cancellationToken,
             Prompt = parts,
+            HasPartialResult = () => Stream is { HasBegun: true },
             Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(prompt, options))
             {
                 Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
@@ -114,11 +131,18 @@ internal sealed class ModelTries(
         };
         var answer = await session.PerformAsync(
             intent,
-            async (_, token) => RecordedResponse.Write(fresh = await inner.GetResponseAsync(sent, options, token)),
+            async (_, token) => RecordedResponse.Write(fresh = await AskAsync(token)),
             probe: null,
             new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
         );
         return (RecordedResponse.Read(answer, fresh), fresh is not null);
+
+        async Task<ChatResponse> AskAsync(CancellationToken token)
+        {
+            var isWhole = Stream is null || (route.Index == 0 && AnswerStream.WasUnfinished(session.Find(key.Value)));
+            var streamed = isWhole ? null : await Stream!.ReceiveAsync(() => inner.GetStreamingResponseAsync(sent, options, token), token);
+            return streamed ?? await inner.GetResponseAsync(sent, options, token);
+        }
     }
 
     /// <summary>The recorded intent says which model has answered and why, so a replay reports the same.</summary>

@@ -19,6 +19,8 @@ public sealed class Any_conversation
         FunctionInvocation,
         ToolLoop,
         HostedAgent,
+        StreamingToolLoop,
+        StreamingAgent,
     }
 
     public static MatrixTheoryData<string, Way> Cases =>
@@ -29,7 +31,7 @@ public sealed class Any_conversation
     {
         foreach (var seed in Enumerable.Range((int)way * 1_000_000, Seeds))
         {
-            var conversation = new Conversation(seed, mayBeStructured: way != Way.HostedAgent);
+            var conversation = new Conversation(seed, mayBeStructured: way < Way.HostedAgent);
             var alone = await HoldAsync(conversation, wire, way, context: null, restarts: null);
             foreach (var restarts in new[] { null, new Random(seed) })
             {
@@ -92,11 +94,17 @@ public sealed class Any_conversation
     )
     {
         List<AITool> tools = [.. Conversation.Tools(calls).Select(tool => context?.Tool(tool.Function, tool.Tool) ?? tool.Function)];
-        var isOurLoop = way == Way.ToolLoop && context is not null;
+        var isOurLoop = way is Way.ToolLoop or Way.StreamingToolLoop && context is not null;
         var loop = isOurLoop
             ? context!.ToolLoop(model)
             : new FunctionInvokingChatClient(context?.Model(model) ?? model) { MaximumConsecutiveErrorsPerRequest = 9 };
         loop.AllowConcurrentInvocation = conversation.IsParallel;
+        if (way == Way.StreamingAgent)
+        {
+            var agent = new ChatClientAgent(loop, instructions: "Be brief.", name: "support", tools: tools);
+            return (await agent.RunStreamingAsync(conversation.Prompt).ToAgentResponseAsync()).Text;
+        }
+
         if (way == Way.HostedAgent)
         {
             var (agent, prompt) = (
@@ -115,7 +123,8 @@ public sealed class Any_conversation
         }
 
         var options = new ChatOptions { Tools = tools, Instructions = "Be brief." };
-        return !conversation.IsStructured ? (await loop.GetResponseAsync(conversation.Prompt, options)).Text
+        return way == Way.StreamingToolLoop ? (await loop.GetStreamingResponseAsync(conversation.Prompt, options).ToChatResponseAsync()).Text
+            : !conversation.IsStructured ? (await loop.GetResponseAsync(conversation.Prompt, options)).Text
             : isOurLoop ? (await context!.Ask<List<Done>>(loop, conversation.Prompt, options: options))[0].Text
             : (await loop.GetResponseAsync<List<Done>>(conversation.Prompt, options)).Result[0].Text;
     }

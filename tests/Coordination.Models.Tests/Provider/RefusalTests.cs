@@ -38,7 +38,6 @@ public sealed class RefusalTests
     [InlineData(Chat, "call-without-result", "messages/2", Removed)]
     [InlineData(Chat, "result-without-call", "messages/1", Removed)]
     [InlineData(Chat, "image-role", "messages/2/content", """[{"type":"image_url","image_url":{"url":"data:image/png;base64,AQID"}}]""")]
-    [InlineData(Chat, "streaming", "stream", "true")]
     // input: user, reasoning, web search, reasoning, call, result
     [InlineData(Responses, "schema-root", "text/format/schema/type", "\"array\"")]
     [InlineData(Responses, "schema-name", "text/format/name", "\"List`1\"")]

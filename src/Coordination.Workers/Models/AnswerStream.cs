@@ -1,0 +1,159 @@
+using System.Threading.Channels;
+using Coordination.Contracts;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Passes the parts of one model call to the agent while the call collects them for the journal. The call reads the provider's stream at its own
+/// pace, so a slow agent holds no connection and no permit. A tool call and everything after it are held back until the answer is recorded.
+/// </summary>
+internal sealed class AnswerStream
+{
+    // The journal keeps these as the detail of a failed call, and a replay acts on them.
+    private const string Broken = "The stream failed";
+    private const string Unfinished = $"{Broken}: It ended without a finish reason.";
+
+    /// <summary>Bounded by <see cref="BodyLimits.Most"/>, as the answer is.</summary>
+    private readonly Channel<ChatResponseUpdate> live = Channel.CreateUnbounded<ChatResponseUpdate>();
+    private readonly List<ChatResponseUpdate> held = [];
+    private volatile bool hasBegun;
+
+    /// <summary>Whether the agent has been given a part. From then on, no other try may answer in this attempt.</summary>
+    public bool HasBegun => hasBegun;
+
+    public static bool WasBroken(EffectState? call) => call?.Detail?.StartsWith(Broken, StringComparison.Ordinal) is true;
+
+    /// <summary>Some compatible servers cannot stream, or send no finish reason. Their next try asks for the whole answer.</summary>
+    public static bool WasUnfinished(EffectState? call) => call?.Detail == Unfinished;
+
+    /// <summary>Yields the parts of the answer that the call records or replays.</summary>
+    public async IAsyncEnumerable<ChatResponseUpdate> PartsAsync(Task<ChatResponse> call)
+    {
+        var ended = CompleteAsync(call);
+        try
+        {
+            await foreach (var update in live.Reader.ReadAllAsync())
+            {
+                yield return update;
+            }
+        }
+        finally
+        {
+            // An agent that leaves its loop early acts on a part of the answer, so a replay must find that answer.
+            await ended;
+        }
+
+        var recorded = await call;
+        foreach (var update in hasBegun ? [.. WithRecordedCalls(recorded)] : recorded.ToChatResponseUpdates())
+        {
+            yield return update;
+        }
+    }
+
+    /// <summary>Makes one try. Returns null if the client does not implement streaming.</summary>
+    /// <exception cref="CallFailedException">The provider has accepted the request, and its stream has failed.</exception>
+    public async Task<ChatResponse?> ReceiveAsync(Func<IAsyncEnumerable<ChatResponseUpdate>> open, CancellationToken cancellationToken)
+    {
+        List<ChatResponseUpdate> updates = [];
+        var (size, hasToolCall, scope) = (0L, false, EffectScope.Current!);
+        held.Clear();
+        try
+        {
+            await foreach (var update in open().WithCancellation(cancellationToken))
+            {
+                if ((size += 1 + update.Contents.Sum(SizeOf)) > BodyLimits.Most)
+                {
+                    throw new CallFailedException(
+                        new(Certain: false, Retryable: false, ReasonCode.ContractInvalid, $"The answer exceeds {BodyLimits.Most >> 20} MB.")
+                    );
+                }
+
+                updates.Add(update);
+                held.Add(CopyOf(update));
+                hasToolCall |= update.Contents.Any(content => content is FunctionCallContent or InputRequestContent);
+                if (!hasToolCall && update.Contents.Any(IsPart))
+                {
+                    hasBegun = true;
+                    held.ForEach(part => live.Writer.TryWrite(part));
+                    held.Clear();
+                }
+            }
+        }
+        catch (Exception error) when (error is NotSupportedException or NotImplementedException && updates.Count == 0 && !scope.WasAnswered)
+        {
+            return null;
+        }
+        catch (Exception error) when ((updates.Count > 0 || scope.WasAnswered) && IsProviders(error, scope))
+        {
+            var verdict = CallErrors.Read(error, retryAfter: null);
+            throw Failure($"{Broken}: {verdict.Detail}", verdict.Retryable ? verdict.Code : ReasonCode.Degraded, error);
+        }
+
+        // An SDK ends its stream normally when a proxy closes it early, and may skip an error event. Hand-written clients often set no finish reason.
+        var isFromSdk = updates.Count == 0 ? scope.WasAnswered : updates.Exists(update => update.RawRepresentation is not null);
+        return isFromSdk && updates.TrueForAll(update => update.FinishReason is null) ? throw Failure(Unfinished, ReasonCode.Degraded, null)
+            : updates.Count == 0 ? null
+            : updates.ToChatResponse();
+    }
+
+    private static CallFailedException Failure(string detail, string code, Exception? cause) =>
+        new(new CallVerdict(Certain: false, Retryable: true, code, detail), cause);
+
+    private static bool IsProviders(Exception error, EffectScope scope) =>
+        error is not (CallFailedException or PermanentFailure or EffectFailure)
+        && scope.SuspendedBy is null
+        && SdkErrors.CauseWithStatus(error) is null;
+
+    /// <summary>An update with only a role, an id, usage or a finish reason waits for the next part, or for the record.</summary>
+    private static bool IsPart(AIContent content) =>
+        content is not (UsageContent or ErrorContent or TextContent { Text: "" } or TextReasoningContent { Text: "" })
+        && content.GetType() != typeof(AIContent);
+
+    private static long SizeOf(AIContent content) =>
+        content switch
+        {
+            TextContent text => text.Text.Length,
+            TextReasoningContent reasoning => reasoning.Text.Length,
+            DataContent data => data.Data.Length,
+            _ => 0,
+        };
+
+    /// <summary>Middleware above may edit the text that it gets, and does so again in a replay. The journal must keep the provider's text.</summary>
+    private static ChatResponseUpdate CopyOf(ChatResponseUpdate update)
+    {
+        var copy = update.Clone();
+        copy.Contents =
+        [
+            .. update.Contents.Select(content =>
+                content is TextContent text
+                    ? new TextContent(text.Text)
+                    {
+                        Annotations = text.Annotations,
+                        AdditionalProperties = text.AdditionalProperties,
+                        RawRepresentation = text.RawRepresentation,
+                    }
+                    : content
+            ),
+        ];
+        return copy;
+    }
+
+    private async Task CompleteAsync(Task call)
+    {
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        live.Writer.Complete();
+    }
+
+    /// <summary>The updates that were held back. A tool gets its arguments as they are recorded, so that every attempt works with the same values.</summary>
+    private List<ChatResponseUpdate> WithRecordedCalls(ChatResponse recorded)
+    {
+        var calls = new Queue<AIContent>(recorded.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>());
+        foreach (var update in held)
+        {
+            update.Contents = [.. update.Contents.Select(content => content is FunctionCallContent ? calls.Dequeue() : content)];
+        }
+
+        return held;
+    }
+}
