@@ -8,7 +8,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Coordination.Workers;
 
 /// <summary>Submits, monitors and controls runs. It needs only the database, so it accepts work while the broker is down.</summary>
-public sealed class RunClient
+public sealed partial class RunClient
 {
     private readonly IUnitOfWorkFactory units;
     private readonly RunQueries queries;
@@ -27,6 +27,7 @@ public sealed class RunClient
         queries = new RunQueries(units);
         var bodies = new BodyStore(units);
         results = new RunResults(queries, bodies, time, here);
+        feeds = new RunFeeds(units, queries, results, time);
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies);
         commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);

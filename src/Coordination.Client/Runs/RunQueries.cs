@@ -118,6 +118,21 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             cancellationToken
         );
 
+    /// <summary>Whether the run's submission waits in the outbox. The bound on the due time lets an index skip the timers.</summary>
+    public async Task<bool> IsSubmittedAsync(Guid runId, CancellationToken cancellationToken) =>
+        await units.QueryAsync(
+            new Statement(
+                $"""
+                SELECT 1 FROM {sql.Table("outbox")}
+                WHERE due_at < (SELECT {sql.NowPlus("60000")}) AND group_id = @run AND message_type LIKE 'run.submit.%' LIMIT 1
+                """,
+                ("run", runId, ColumnKind.Uuid)
+            ),
+            _ => true,
+            cancellationToken
+        )
+            is [true];
+
     /// <summary>Returns the run's tenant, or null if the run is not known yet or is not in this database.</summary>
     public Task<string?> TenantAsync(Guid runId, CancellationToken cancellationToken) =>
         IfHostedAsync(async () =>

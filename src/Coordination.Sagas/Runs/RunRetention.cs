@@ -41,6 +41,11 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, time, cancellationToken);
         }
 
+        while (await new FeedRetention(units).RemoveAsync(options.KeepFeed, cancellationToken))
+        {
+            await Task.Delay(Pause, time, cancellationToken);
+        }
+
         while (await RemoveRefusalsAsync(cancellationToken) == Batch)
         {
             await Task.Delay(Pause, time, cancellationToken);
@@ -133,6 +138,9 @@ internal sealed partial class RunRetention(
         foreach (
             var (table, column) in new[]
             {
+                ("feed_step", "run_id"),
+                ("feed_run", "run_id"),
+                ("feed_event", "run_id"),
                 ("run_history", "run_id"),
                 ("run_join", "joined_run_id"),
                 ("run_child", "run_id"),

@@ -91,6 +91,9 @@ public sealed class RunsOptions
     /// </summary>
     public TimeSpan KeepEffects { get; set; } = TimeSpan.FromDays(400);
 
+    /// <summary>The retention period of the text that a step has published, from its last part. 1 min to 10 years. The text is also deleted with its run.</summary>
+    public TimeSpan KeepFeed { get; set; } = TimeSpan.FromDays(1);
+
     /// <summary>
     /// Agent types that plans may name before an agent has announced itself, for example those of this process. Others become known by their first
     /// announcement and stay known.
@@ -152,6 +155,7 @@ public sealed class RunsOptions
         Range(nameof(Concurrency), Concurrency, 1, 1_000);
         Range(nameof(KeepEnded), KeepEnded, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         Range(nameof(KeepEffects), KeepEffects, TimeSpan.FromDays(31), TimeSpan.FromDays(3_660));
+        Range(nameof(KeepFeed), KeepFeed, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3_653));
         if (!Enum.IsDefined(Loops))
             faults.Add($"Runs:{nameof(Loops)} is {Loops}; it must be Warn or Hold.");
         return faults;

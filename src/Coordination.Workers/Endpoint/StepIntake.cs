@@ -198,6 +198,7 @@ internal sealed class StepIntake(
                 envelope,
                 now,
                 progress: null,
+                feed: null,
                 effects: null,
                 () =>
                     cancellationToken.IsCancellationRequested ? StopCause.Shutdown

@@ -20,6 +20,7 @@ internal sealed class AttemptRunner(
     IUnitOfWorkFactory units,
     Answers answers,
     BodyStore bodies,
+    FeedWriter feeds,
     RunningAttempts running,
     Suspects suspects,
     KnownStops stops,
@@ -72,8 +73,10 @@ internal sealed class AttemptRunner(
             logger.AttemptStarted(agent.Type, command.StepId, command.RunId, command.Attempt, attempt.Claim.Epoch);
             Failpoint.Hit(Failpoints.IntentCommitted);
             var progress = new ProgressReports(attempt.Claim.Epoch, (report, token) => ReportAsync(attempt, report, token), time);
-            (ended, agentEnds) = await ExecuteAsync(attempt, progress);
+            var feed = new AttemptFeed(attempt.Claim, feeds);
+            (ended, agentEnds) = await ExecuteAsync(attempt, progress, feed);
             Failpoint.Hit(Failpoints.EffectDone);
+            await feeds.CloseAsync(feed, isComplete: ended is AttemptOutcome.Reply { Answer.Message: Contracts.V1.StepCompleted });
             await progress.CloseAsync();
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
         }
@@ -129,7 +132,7 @@ internal sealed class AttemptRunner(
         }
     }
 
-    private async Task<(AttemptOutcome Outcome, Task AgentEnds)> ExecuteAsync(Attempt attempt, ProgressReports progress)
+    private async Task<(AttemptOutcome Outcome, Task AgentEnds)> ExecuteAsync(Attempt attempt, ProgressReports progress, AttemptFeed feed)
     {
         var (agent, claim) = (attempt.Agent, attempt.Claim);
         if (claim.Crashes > options.MaxCrashes)
@@ -178,6 +181,7 @@ internal sealed class AttemptRunner(
                     attempt.Stopped.IsCancellationRequested
                         ? Task.FromCanceled(attempt.Stopped)
                         : progress.ReportAsync(percent, note, token),
+                command is ExecuteCommand ? feed : null,
                 session,
                 () => attempt.Cause,
                 command.FencingToken is null ? null : token => claims.DrawTokenAsync(claim, token),

@@ -8,6 +8,11 @@ internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? 
     /// <summary>Draws a new fencing token; null if no lock covers the step.</summary>
     public Func<CancellationToken, Task<long?>>? DrawToken { get; init; }
 
+    /// <summary>Takes published text; null drops it.</summary>
+    public AttemptFeed? Feed { get; init; }
+
+    private protected override void Append(string text, string name) => Feed?.Publish(text, name);
+
     private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
     {
         var child = base.StartAsync(name, plan, cancellationToken);

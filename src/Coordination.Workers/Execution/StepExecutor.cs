@@ -12,6 +12,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     /// <param name="envelope">The command's envelope.</param>
     /// <param name="now">The database clock a moment ago.</param>
     /// <param name="progress">Sends progress reports; null drops them.</param>
+    /// <param name="feed">Takes published text; null drops it.</param>
     /// <param name="effects">Its effects; null for an inline agent, which has none.</param>
     /// <param name="cause">Why <paramref name="stop"/> fired.</param>
     /// <param name="drawToken">Draws a new fencing token; null if the attempt has no claim or no lock.</param>
@@ -22,6 +23,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         Envelope envelope,
         DateTimeOffset now,
         Func<int?, string?, CancellationToken, Task>? progress,
+        AttemptFeed? feed,
         EffectSession? effects,
         Func<StopCause> cause,
         Func<CancellationToken, Task<long?>>? drawToken,
@@ -65,6 +67,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             Decision = step?.Decision,
             FencingToken = command.FencingToken,
             DrawToken = drawToken,
+            Feed = feed,
             SharedRecords = new StepRecords(command.Records),
             ValidatesNestedInput = agent.Options.ValidateNestedInput,
             Answers = step?.Answers ?? ExecuteCommand.NoAnswers,

@@ -167,6 +167,7 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<EffectSessions>(provider, (Func<double>)Random.Shared.NextDouble)
         );
+        services.AddSingleton<FeedWriter>();
         services.AddSingleton<AttemptRunner>();
         services.AddSingleton<StepIntake>();
         services.AddSingleton<EmbeddedStart>();

@@ -84,6 +84,7 @@ internal sealed class RunWork
         services.AddSingleton<AnsweringModels>();
         services.AddSingleton<DecisionStore>();
         services.AddSingleton<EffectSessions>();
+        services.AddSingleton<FeedWriter>();
         services.AddSingleton<AttemptRunner>();
         services.AddSingleton<StepIntake>();
         services.AddSingleton<EmbeddedStart>();

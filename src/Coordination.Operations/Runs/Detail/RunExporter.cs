@@ -5,6 +5,7 @@ using Coordination.Persistence;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
+using RunEvent = Coordination.Monitor.RunEvent;
 
 namespace Coordination.Operations;
 

@@ -1,0 +1,47 @@
+using System.Data.Common;
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>A stored event.</summary>
+/// <param name="Number">Its position in the feed of its run tree.</param>
+/// <param name="EndsRun">Whether it is the end of its run.</param>
+/// <param name="Event">The event, without a cursor.</param>
+internal sealed record FeedRow(long Number, bool EndsRun, RunEvent Event)
+{
+    /// <summary>Reads the columns of <see cref="FeedSqlV1.Page"/>.</summary>
+    public static FeedRow Read(DbDataReader row, SqlDialect sql)
+    {
+        var (step, type) = (row.GetString(2), row.GetString(3));
+        var isGap = type is TextTypes.Dropped or TextTypes.Expired;
+        return new FeedRow(
+            row.GetInt64(0),
+            type == "ended",
+            new RunEvent
+            {
+                Cursor = "",
+                Kind = type switch
+                {
+                    TextTypes.Text => RunEventKind.Text,
+                    TextTypes.Replaced => RunEventKind.Replaced,
+                    "progress" => RunEventKind.Progress,
+                    "question" or "escalated" => RunEventKind.Question,
+                    _ when isGap => RunEventKind.Gap,
+                    _ => step.Length == 0 ? RunEventKind.Run : RunEventKind.Step,
+                },
+                RunId = sql.ReadGuid(row, 1),
+                StepId = step.Length == 0 ? null : step,
+                At = sql.ReadTime(row, 4),
+                Status = Value(5),
+                Reason = isGap ? type : Value(6),
+                Name = type == "question" ? null : Value(7),
+                QuestionId = type == "question" ? Value(7) : null,
+                Text = Value(8),
+                Percent = row.IsDBNull(9) ? null : row.GetInt32(9),
+                BallotId = row.IsDBNull(10) ? null : sql.ReadGuid(row, 10),
+            }
+        );
+
+        string? Value(int column) => row.IsDBNull(column) ? null : row.GetString(column);
+    }
+}

@@ -1,0 +1,180 @@
+using System.Runtime.CompilerServices;
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>Follows the live feeds of runs, from before a run is admitted to its end.</summary>
+internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, RunResults results, TimeProvider time)
+{
+    /// <summary>How long a submission may take from the outbox to its admission.</summary>
+    private static readonly TimeSpan LongestAdmission = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a check waits for an unknown run, because the database has no trace of a submission that is in the broker.</summary>
+    private static readonly TimeSpan UsualAdmission = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a watch waits for the database, or for a host to take the submission.</summary>
+    private static readonly TimeSpan LongestOutage = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan OutagePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IdlePace = TimeSpan.FromMilliseconds(200);
+
+    private readonly FeedPoll poll = new(FeedStore.Of(units), time);
+
+    public IAsyncEnumerable<RunEvent> WatchAsync(Guid runId, string? after, bool withText, CancellationToken cancellationToken) =>
+        FollowAsync(runId, FeedCursor.Parse(runId, after) ?? throw BadCursor(runId), withText, cancellationToken);
+
+    public async Task<FeedCheck> CheckAsync(Guid runId, string? after, CancellationToken cancellationToken)
+    {
+        if (FeedCursor.Parse(runId, after) is not { } cursor)
+        {
+            return FeedCheck.BadCursor;
+        }
+
+        var open = cursor.IsEnd ? FeedCheck.Ended : FeedCheck.Open;
+        for (var started = time.GetTimestamp(); ; await Task.Delay(IdlePace / 2, time, cancellationToken))
+        {
+            if (await poll.NextAsync(new FeedRequest(runId, long.MaxValue), cancellationToken) is { } page)
+            {
+                return cursor.Number > page.Head ? FeedCheck.BadCursor : open;
+            }
+
+            var isLate = time.GetElapsedTime(started) >= UsualAdmission;
+            if (
+                await queries.FindAsync(runId, cancellationToken) is not null
+                || (isLate && await queries.IsSubmittedAsync(runId, cancellationToken))
+            )
+            {
+                return open;
+            }
+
+            if (isLate)
+            {
+                return FeedCheck.UnknownRun;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<RunEvent> FollowAsync(
+        Guid runId,
+        FeedCursor cursor,
+        bool withText,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var (prefix, position) = (FeedCursor.PrefixOf(runId), cursor.Number);
+        var (activeAt, seenAt) = (time.GetTimestamp(), time.GetTimestamp());
+        while (!cursor.IsEnd)
+        {
+            var page = await DuringOutagesAsync(
+                () => poll.NextAsync(new FeedRequest(runId, position), cancellationToken),
+                cancellationToken
+            );
+            if (page is null)
+            {
+                if (await DuringOutagesAsync(() => RejectionAsync(runId, cancellationToken), cancellationToken) is { } rejection)
+                {
+                    yield return rejection with
+                    {
+                        Cursor = new FeedCursor(0, IsEnd: true).Format(prefix),
+                    };
+                    yield break;
+                }
+
+                var waited = time.GetElapsedTime(activeAt);
+                if (
+                    waited >= UsualAdmission
+                    && waited < LongestOutage
+                    && await DuringOutagesAsync(() => queries.IsSubmittedAsync(runId, cancellationToken), cancellationToken)
+                )
+                {
+                    seenAt = time.GetTimestamp();
+                }
+                else if (time.GetElapsedTime(seenAt) >= LongestAdmission)
+                {
+                    throw Unknown(runId);
+                }
+
+                await Task.Delay(waited < IdleAfter ? waited / 4 : OutagePause, time, cancellationToken);
+                continue;
+            }
+
+            if (cursor.Number > page.Head)
+            {
+                throw BadCursor(runId);
+            }
+
+            foreach (var (number, endsRun, happened) in page.Rows)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                cursor = new FeedCursor(number, endsRun && happened.RunId == page.RunId);
+                if (withText || happened.Kind is not (RunEventKind.Text or RunEventKind.Replaced))
+                {
+                    yield return happened with
+                    {
+                        Cursor = cursor.Format(prefix),
+                        Kind = cursor.IsEnd ? RunEventKind.End : happened.Kind,
+                        Text = withText ? happened.Text : null,
+                        Name = withText || happened.Kind != RunEventKind.Gap ? happened.Name : null,
+                    };
+                }
+
+                if (cursor.IsEnd)
+                {
+                    yield break;
+                }
+            }
+
+            // An empty page shows that the events up to the head belong to other runs of the tree.
+            (position, activeAt) = page.Rows.Count > 0 ? (cursor.Number, time.GetTimestamp()) : (Math.Max(position, page.Head), activeAt);
+            seenAt = time.GetTimestamp();
+            if (time.GetElapsedTime(activeAt) > IdleAfter)
+            {
+                // Idle readers wake together, so that they share a poll.
+                await Task.Delay(IdlePace - TimeSpan.FromTicks(time.GetUtcNow().Ticks % IdlePace.Ticks), time, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>Returns the end of a run that was rejected; null if it was not.</summary>
+    /// <exception cref="TimeoutException">The submission is a dead letter.</exception>
+    private async Task<RunEvent?> RejectionAsync(Guid runId, CancellationToken cancellationToken) =>
+        await results.FindAsync(runId, cancellationToken) switch
+        {
+            { Status: "rejected" } run => new RunEvent
+            {
+                Cursor = "",
+                Kind = RunEventKind.End,
+                RunId = runId,
+                At = time.GetUtcNow(),
+                Status = run.Status,
+                Reason = run.Reason,
+            },
+            null when await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] => throw letter.Told(),
+            _ => null,
+        };
+
+    private async Task<T> DuringOutagesAsync<T>(Func<Task<T>> read, CancellationToken cancellationToken)
+    {
+        for (var started = time.GetTimestamp(); ; await Task.Delay(OutagePause, time, cancellationToken))
+        {
+            try
+            {
+                return await read();
+            }
+            catch (Exception error) when (Outage.Is(error))
+            {
+                if (time.GetElapsedTime(started) >= LongestOutage)
+                {
+                    throw new TimeoutException($"The database has not responded for {LongestOutage.TotalMinutes} minutes.", error);
+                }
+            }
+        }
+    }
+
+    private static FormatException BadCursor(Guid runId) =>
+        new($"The cursor is malformed or does not belong to run {runId}. Pass the cursor of one of its events, or none to start again.");
+
+    private static TimeoutException Unknown(Guid runId) =>
+        new($"Run {runId} is not known. It was never submitted, has been deleted or belongs to another team, or no host is running.");
+}

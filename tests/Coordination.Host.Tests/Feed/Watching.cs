@@ -1,0 +1,42 @@
+using Coordination.Workers;
+
+namespace Coordination.Host.Tests.Feed;
+
+/// <summary>What the tests of the feed do as readers.</summary>
+internal static class Watching
+{
+    public static TaskCompletionSource Gate() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Reads to the end, or up to and including the first event that meets the condition.</summary>
+    public static async Task<List<RunEvent>> ReadAsync(
+        this RunClient runs,
+        Guid run,
+        string? after = null,
+        Func<RunEvent, bool>? until = null
+    )
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(Street.Patience);
+        List<RunEvent> events = [];
+        await foreach (var happened in runs.WatchAsync(run, after, deadline.Token))
+        {
+            events.Add(happened);
+            if (until?.Invoke(happened) is true)
+                break;
+        }
+        return events;
+    }
+
+    public static Task<List<RunEvent>> ReadUntilAsync(this RunClient runs, Guid run, RunEventKind kind, string? after = null) =>
+        runs.ReadAsync(run, after, happened => happened.Kind == kind);
+
+    /// <summary>The text as a page would show it.</summary>
+    public static string TextOf(this IEnumerable<RunEvent> events, string name = "text") =>
+        events
+            .Where(happened => happened.Name == name && happened.Kind is RunEventKind.Text or RunEventKind.Replaced)
+            .Aggregate("", (text, happened) => happened.Kind == RunEventKind.Text ? text + happened.Text : happened.Text!);
+
+    /// <summary>One line for each event.</summary>
+    public static string[] Lines(this IEnumerable<RunEvent> events) =>
+        [.. events.Select(one => $"{one.Kind} {one.Text ?? one.Status ?? one.Reason}")];
+}
