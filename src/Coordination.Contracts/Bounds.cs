@@ -14,6 +14,7 @@ internal static class Bounds
     public const int NoteLength = 500;
     public const int QuestionLength = 2000;
     public const int QuestionIdLength = 100;
+    public const int MessageIdLength = 100;
     public const int MemberNameLength = 100;
     public const int PointerLength = 500;
     public const int IncidentLength = 100;

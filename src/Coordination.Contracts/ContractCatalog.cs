@@ -24,6 +24,8 @@ public static class ContractCatalog
             Describe<RunRejected>(),
             Describe<CancelRun>(),
             Describe<UndoRun>(),
+            Describe<SendRunMessage>(),
+            Describe<RunMessageRefused>(),
             Describe<RunCompleted>(),
             Describe<RunPartial>(),
             Describe<RunFailed>(),

@@ -12,6 +12,8 @@ namespace Coordination.Contracts;
 [JsonSerializable(typeof(RunRejected))]
 [JsonSerializable(typeof(CancelRun))]
 [JsonSerializable(typeof(UndoRun))]
+[JsonSerializable(typeof(SendRunMessage))]
+[JsonSerializable(typeof(RunMessageRefused))]
 [JsonSerializable(typeof(RunCompleted))]
 [JsonSerializable(typeof(RunPartial))]
 [JsonSerializable(typeof(RunFailed))]

@@ -32,6 +32,12 @@ public static class ContractRules
             case UndoRun m:
                 RunRules.Check(m, findings);
                 break;
+            case SendRunMessage m:
+                RunRules.Check(m, findings);
+                break;
+            case RunMessageRefused m:
+                RunRules.Check(m, findings);
+                break;
             case RunCompleted m:
                 RunRules.Check(m, findings);
                 break;

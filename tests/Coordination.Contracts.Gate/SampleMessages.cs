@@ -111,6 +111,22 @@ public static class SampleMessages
         );
         var undo = new UndoRun { RunId = Run, RequestedBy = "ada" };
         yield return (undo, undo with { Note = "Der Anbieter hat nichts gebucht." });
+        var message = new SendRunMessage
+        {
+            RunId = Run,
+            Id = "m-1",
+            Name = "correction",
+            Payload = Json("null"),
+        };
+        yield return (message, message with { Payload = Json("""{"text":"Only sources since 2020."}""") });
+        var refused = new RunMessageRefused
+        {
+            RunId = Run,
+            Id = "m-1",
+            Cause = "too-many",
+            Detail = "The run takes no more messages.",
+        };
+        yield return (refused, refused with { Cause = "run-ended", Detail = $"Run {Run} has already ended: completed." });
         yield return (
             new RunCompleted { RunId = Run, Outputs = new Dictionary<string, JsonElement>() },
             new RunCompleted
@@ -282,6 +298,7 @@ public static class SampleMessages
             execute,
             execute with
             {
+                RootRunId = OtherRun,
                 Attempt = 2,
                 Contract = "refund.v1",
                 Input = Json("""{"amountCents":1250}"""),
@@ -411,6 +428,7 @@ public static class SampleMessages
             compensate,
             compensate with
             {
+                RootRunId = OtherRun,
                 Input = Json("""{"note":"undo"}"""),
                 Output = Json("""{"refundId":"r-1"}"""),
                 FencingToken = 4_711,

@@ -72,7 +72,7 @@ public sealed class EvolutionTests
             var body = minimal.DeepClone().AsObject();
             body.Remove(name);
             Bodies.Read(id, body, minor: "9").Problems.ShouldContain(problem => problem.Path == name);
-            if (name is "output" or "answer")
+            if (name is "output" or "answer" or "payload")
             {
                 // Any JSON, so null is a value.
                 continue;

@@ -266,6 +266,18 @@ public sealed class Street : IAsyncLifetime
 
     public sealed record Parcel(long Cents, string Note = "");
 
+    /// <summary>Receives the messages named <c>chat</c> up to one that says <c>end</c>.</summary>
+    public sealed class Listener : IAgent<Parcel, Parcel>
+    {
+        public async Task<Parcel> ExecuteAsync(Parcel input, AgentContext context, CancellationToken cancellationToken)
+        {
+            var heard = new List<string>();
+            while (await context.ReceiveAsync<string>("chat", TimeSpan.FromHours(1), cancellationToken) is { Payload: not "end" } message)
+                heard.Add(message.Payload);
+            return input with { Note = string.Join(',', heard) };
+        }
+    }
+
     /// <summary>Makes an effect; blue's waits for its gate first.</summary>
     private sealed class Worker(Street street) : ICompensatingAgent<Parcel, Parcel>
     {
@@ -273,6 +285,8 @@ public sealed class Street : IAsyncLifetime
 
         public async Task<Parcel> ExecuteAsync(Parcel input, AgentContext context, CancellationToken cancellationToken)
         {
+            if (input.Note == "listen")
+                return await new Listener().ExecuteAsync(input, context, cancellationToken);
             if (input.Note == "ask")
                 context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")

@@ -6,15 +6,26 @@ using Microsoft.Extensions.Hosting;
 using OpenAI;
 
 // A worker as users write it. The tests start several, and kill one.
-var (broker, database, provider) = (args[0], args[1], new Uri(args[2]));
+var (broker, database) = (args[0], args[1]);
 var builder = Host.CreateEmptyApplicationBuilder(null);
-builder.AddCoordinationTelemetry();
 builder.Services.AddCoordination(backbone => backbone.UseRabbitMq(broker).UsePostgres(database));
-builder.Services.AddSingleton(
-    new OpenAIClient(new ApiKeyCredential("key"), new OpenAIClientOptions { Endpoint = provider }).GetChatClient("gpt-4.1").AsIChatClient()
-);
-builder.Services.AddAgent<Investigator>("investigator").AddAgent<Clerk>("clerk");
-builder.Services.AddVoter<Approver>("first").AddVoter<Approver>("second").AddVoter<Approver>("third");
+if (args is [_, _, var address])
+{
+    var provider = new Uri(address);
+    builder.AddCoordinationTelemetry();
+    builder.Services.AddSingleton(
+        new OpenAIClient(new ApiKeyCredential("key"), new OpenAIClientOptions { Endpoint = provider })
+            .GetChatClient("gpt-4.1")
+            .AsIChatClient()
+    );
+    builder.Services.AddAgent<Investigator>("investigator").AddAgent<Clerk>("clerk");
+    builder.Services.AddVoter<Approver>("first").AddVoter<Approver>("second").AddVoter<Approver>("third");
+}
+else
+{
+    builder.Services.AddAgent<Listener>("listener");
+}
+
 builder.Services.ConfigureWorkers(workers =>
     (workers.LeaseTtl, workers.PollInterval) = (TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(200))
 );

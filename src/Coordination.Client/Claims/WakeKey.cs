@@ -23,19 +23,22 @@ internal abstract record WakeKey
     /// <summary>A worker with this contract and definition. Such a worker finds the claim at its next poll, so it needs no wake-up.</summary>
     internal sealed record Worker(string? Contract, string? Definition) : WakeKey;
 
+    /// <summary>
+    /// Wakes, as <see cref="Step"/> does, the steps of a run that have journaled a wait for messages of this name. They check again after that record is committed. On
+    /// PostgreSQL the function <c>message_send</c> does it, under a lock that excludes this check.
+    /// </summary>
+    internal sealed record Message(Guid RunId, string Name) : WakeKey;
+
     /// <summary>Builds the statement that wakes at most <paramref name="limit"/> steps that wait for this key.</summary>
     public Statement Wake(SqlDialect sql, int limit = 1) =>
         this switch
         {
-            Step step => new(
-                $"""
-                UPDATE {sql.Table(
-                    "step_claim"
-                )} SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
-                WHERE run_id = @run AND step_id = @step AND state = 'open' AND (owner IS NOT NULL OR (needs_contract IS NULL AND needs_definition IS NULL))
-                """,
-                ("run", step.RunId, ColumnKind.Uuid),
-                ("step", step.StepId, ColumnKind.Text)
+            Step step => Steps(sql, step.RunId, "step_id = @step", ("step", step.StepId, ColumnKind.Text)),
+            Message message => Steps(
+                sql,
+                message.RunId,
+                $"step_id IN (SELECT step_id FROM {sql.Table("effect_journal")} WHERE run_id = @run AND tool = @tool)",
+                ("tool", MessageTake.WaitPrefix + message.Name, ColumnKind.Text)
             ),
             Stop { Scope: null } => new(
                 $"""
@@ -49,4 +52,14 @@ internal abstract record WakeKey
             ),
             _ => throw new InvalidOperationException($"{this} has no wake-up of its own."),
         };
+
+    private static Statement Steps(SqlDialect sql, Guid runId, string which, StatementParameter value) =>
+        new(
+            $"""
+            UPDATE {sql.Table("step_claim")} SET wakes = wakes + 1, expires_at = CASE WHEN owner IS NULL THEN {sql.Now} ELSE expires_at END
+            WHERE run_id = @run AND {which} AND state = 'open' AND (owner IS NOT NULL OR (needs_contract IS NULL AND needs_definition IS NULL))
+            """,
+            ("run", runId, ColumnKind.Uuid),
+            value
+        );
 }

@@ -25,5 +25,6 @@ internal sealed record CompensateCommand : StepCommand
             Records = message.Records,
             Priority = message.Priority,
             FairnessKey = message.FairnessKey,
+            RootRunId = message.RootRunId,
         };
 }

@@ -37,6 +37,7 @@ internal sealed record ExecuteCommand : StepCommand
             Records = message.Records,
             Priority = message.Priority,
             FairnessKey = message.FairnessKey,
+            RootRunId = message.RootRunId,
             Answers = message.Answers ?? NoAnswers,
             Decision = message.Decision is { } decision ? new DecisionToken(decision.BallotId, decision.Option) : null,
             Retry = message.Retry,

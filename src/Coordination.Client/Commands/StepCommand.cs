@@ -25,6 +25,9 @@ internal abstract record StepCommand
     /// <inheritdoc cref="ExecuteStep.FairnessKey"/>
     public string? FairnessKey { get; init; }
 
+    /// <inheritdoc cref="ExecuteStep.RootRunId"/>
+    public Guid? RootRunId { get; init; }
+
     /// <summary>Identifies an attempt, together with run, step and number: a step and its compensation have separate claims and journals.</summary>
     public bool Compensating => this is CompensateCommand;
 }

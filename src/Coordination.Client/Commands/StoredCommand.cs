@@ -26,6 +26,7 @@ internal sealed record StoredCommand
     public IReadOnlyDictionary<string, RecordValue>? Records { get; init; }
     public string? Priority { get; init; }
     public string? FairnessKey { get; init; }
+    public Guid? RootRunId { get; init; }
 
     /// <summary>Set for a vote.</summary>
     public int? Round { get; init; }
@@ -56,6 +57,7 @@ internal sealed record StoredCommand
             Records = command.Records,
             Priority = command.Priority,
             FairnessKey = command.FairnessKey,
+            RootRunId = command.RootRunId,
         };
         return command switch
         {
@@ -81,6 +83,7 @@ internal sealed record StoredCommand
             Records = Records,
             Priority = Priority,
             FairnessKey = FairnessKey,
+            RootRunId = RootRunId,
         };
 
     private StepCommand OfItsKind =>

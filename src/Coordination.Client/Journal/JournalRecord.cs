@@ -78,4 +78,7 @@ internal sealed record JournalRecord
 
     /// <summary>For an intent: the stop scopes of this call in addition to those of its step. It is not stored.</summary>
     public string CallScopes { get; init; } = "";
+
+    /// <summary>The message that the record's commit marks as read. It is not stored.</summary>
+    public MessageTake? Takes { get; init; }
 }

@@ -45,6 +45,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
     /// <summary>Commits the times, ids and random numbers that the step has taken. A submission may contain them, and a replay must make the same one.</summary>
     public Func<Task> FlushAsync { get; init; } = () => Task.CompletedTask;
 
+    /// <summary>Returns the id of a message that the step is about to send: the given one, or one that a replay gets again. Null without a journal.</summary>
+    public Func<string?, string>? MessageId { get; init; }
+
     public RunOrigin Origin =>
         new()
         {

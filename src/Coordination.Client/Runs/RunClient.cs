@@ -31,6 +31,7 @@ public sealed partial class RunClient
         submissions = new RunSubmissions(units, envelopes, queries, results, bodies);
         commands = new RunCommands(units, envelopes);
         again = new RunsAgain(units, envelopes, bodies);
+        messages = new MessageSender(units, results, submissions.Recent, here, time);
     }
 
     /// <summary>
@@ -198,6 +199,7 @@ public sealed partial class RunClient
         await using var work = units.Create();
         await again.SubmitAsync(work, rerun, tenant, cancellationToken);
         await work.CommitAsync(cancellationToken);
+        submissions.Recent.Add(rerun.Message.RunId);
         return rerun.Message.RunId;
     }
 

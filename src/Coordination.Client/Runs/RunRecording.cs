@@ -6,7 +6,11 @@ namespace Coordination.Client;
 /// What an offline replay needs of a run. Users' values are stored as JSON text inside strings, because an agent may put their exact spelling into a
 /// prompt, and an editor that reformats the file must not change it.
 /// </summary>
-internal sealed record RunRecording(Guid RunId, string Tenant, string Name, string Status, IReadOnlyList<StepRecording> Steps);
+internal sealed record RunRecording(Guid RunId, string Tenant, string Name, string Status, IReadOnlyList<StepRecording> Steps)
+{
+    /// <summary>Null for a run without a parent.</summary>
+    public Guid? RootRunId { get; init; }
+}
 
 /// <summary>One step of a <see cref="RunRecording"/>.</summary>
 internal sealed record StepRecording(string Id, string AgentType, string Status)

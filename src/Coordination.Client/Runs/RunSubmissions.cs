@@ -17,6 +17,8 @@ internal sealed class RunSubmissions(
 {
     public static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
 
+    public RecentSubmissions Recent { get; } = new();
+
     public async Task<Guid> SubmitAsync(
         RunPlan plan,
         SubmitOptions? options,
@@ -214,6 +216,11 @@ internal sealed class RunSubmissions(
         catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)
         {
             throw new InvalidOperationException($"Nothing was submitted: {fault}.", error);
+        }
+
+        if (submission.Message.BusinessScope is null)
+        {
+            Recent.Add(submission.Message.RunId);
         }
 
         Failpoint.Hit(Failpoints.Accepted);

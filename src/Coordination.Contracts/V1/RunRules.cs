@@ -101,6 +101,22 @@ internal static class RunRules
         }
     }
 
+    public static void Check(SendRunMessage message, Findings findings)
+    {
+        findings.Id("runId", message.RunId);
+        findings.VisibleText("id", message.Id, Bounds.MessageIdLength);
+        findings.StepId("name", message.Name);
+        findings.AnyJson("payload", message.Payload);
+    }
+
+    public static void Check(RunMessageRefused message, Findings findings)
+    {
+        findings.Id("runId", message.RunId);
+        findings.VisibleText("id", message.Id, Bounds.MessageIdLength);
+        findings.VisibleText("cause", message.Cause, Bounds.KindLength);
+        findings.Text("detail", message.Detail, Bounds.NoteLength);
+    }
+
     public static void Check(RunCompleted message, Findings findings)
     {
         findings.Id("runId", message.RunId);

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks an agent type to carry out one attempt of a step.</summary>
-[Contract("step.execute", 1, 4)]
+[Contract("step.execute", 1, 5)]
 public sealed record ExecuteStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -39,6 +39,9 @@ public sealed record ExecuteStep : IStepMessage
 
     /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.4.</summary>
     public string? FairnessKey { get; init; }
+
+    /// <summary>The run at the top of the tree of child runs. Absent: this run has no parent. Since 1.5.</summary>
+    public Guid? RootRunId { get; init; }
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>
@@ -215,7 +218,7 @@ public sealed record CancelStep : IStepMessage
 }
 
 /// <summary>Commands an agent type to compensate a completed step.</summary>
-[Contract("step.compensate", 1, 1)]
+[Contract("step.compensate", 1, 2)]
 public sealed record CompensateStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -239,6 +242,9 @@ public sealed record CompensateStep : IStepMessage
 
     /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.1.</summary>
     public string? FairnessKey { get; init; }
+
+    /// <summary>The run at the top of the tree of child runs. Absent: this run has no parent. Since 1.2.</summary>
+    public Guid? RootRunId { get; init; }
 }
 
 /// <summary>The compensation succeeded.</summary>

@@ -35,6 +35,7 @@ internal static class StepRules
         PlanRules.Retry("retry", message.Retry, findings);
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Turn(message.Priority, message.FairnessKey, findings);
+        Root(message.RootRunId, findings);
     }
 
     public static void Check(StepProgress message, Findings findings)
@@ -161,6 +162,15 @@ internal static class StepRules
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Turn(message.Priority, message.FairnessKey, findings);
+        Root(message.RootRunId, findings);
+    }
+
+    private static void Root(Guid? rootRunId, Findings findings)
+    {
+        if (rootRunId is { } root)
+        {
+            findings.Id("rootRunId", root);
+        }
     }
 
     public static void Step(IStepMessage message, Findings findings)

@@ -46,10 +46,13 @@ public static class WaitReason
     /// <summary>Another step or run holds a lock. The host reports this reason itself, before it sends the command.</summary>
     public const string Lock = "lock";
 
+    /// <summary>The agent waits for a message to its run.</summary>
+    public const string Message = "message";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
     public static IReadOnlyList<string> All { get; } =
-    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Other];
+    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Message, Other];
 }

@@ -85,6 +85,10 @@ internal static class AgainCommand
                     )
                 ).Preview!;
                 var summary = preview.Sample[0].Detail!;
+                if (await MessageViews.OfAsync(office.Units, run.JoinedRunId ?? run.RunId, cancellationToken) is { } messages)
+                    invocation.Output.Note(
+                        $"The new run does not get the {messages.Total:N0} message(s) of run {run.RunId}. Send those that it needs with `coordination runs send`."
+                    );
                 if (invocation.Arguments.GetValue(dryRun))
                 {
                     if (preview.Warnings.Count > 0)

@@ -61,6 +61,8 @@ internal static class RunPrinter
         output.Write(Steps(details.Steps));
         if (details.Children is { Total: > 0 } children)
             Called(children, output);
+        if (details.Messages is { } messages)
+            MessageViews.Print(messages, output);
         foreach (var step in details.Steps.Where(step => step.QuestionId is not null))
             Question(run.RunId, step, output);
         foreach (var ballot in details.BallotsForPeople)

@@ -105,6 +105,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The inputs, conversations and outputs of steps; null unless they were requested.</summary>
     public IReadOnlyList<StepTranscript>? Transcript { get; init; }
 
+    /// <summary>The messages that were sent to it; null if there are none.</summary>
+    public MessageList? Messages { get; init; }
+
     /// <summary>Its ballots that wait for a person.</summary>
     public IReadOnlyList<Guid> BallotsForPeople { get; init; } = [];
 

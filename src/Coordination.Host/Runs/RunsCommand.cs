@@ -11,7 +11,7 @@ namespace Coordination.Host.Runs;
 internal static class RunsCommand
 {
     public static Command Build(Terminal terminal) =>
-        new("runs", "Show, watch, cancel, compensate, resubmit, answer and export runs.")
+        new("runs", "Show, watch, cancel, compensate, resubmit, answer and export runs, and send them messages.")
         {
             List(terminal),
             Show(terminal),
@@ -20,6 +20,7 @@ internal static class RunsCommand
             Undo(terminal),
             AgainCommand.Build(terminal),
             Answer(terminal),
+            SendCommand.Build(terminal),
             ExportCommand.Build(terminal),
         };
 
@@ -197,6 +198,7 @@ internal static class RunsCommand
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
+                    Messages = await MessageViews.OfAsync(office.Units, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Cost = (await office.Runs.GetAsync(details.Run.RunId, cancellationToken))?.Cost,
                     BudgetHolds = await new BudgetViews(office.Database).HoldsAsync(
                         details.Run.JoinedRunId ?? details.Run.RunId,

@@ -23,6 +23,7 @@ public sealed class RunDriver
     private readonly RunAdmission admission;
     private readonly RunAttempts attempts;
     private readonly RunWriter writer;
+    private readonly MessageIntake messages;
     private readonly DatabaseClock clock;
     private readonly RunMetrics metrics;
     private readonly StopReach reach;
@@ -51,6 +52,7 @@ public sealed class RunDriver
         admission = new RunAdmission(limits, store, teams, contracts, clock);
         this.attempts = new RunAttempts(store, attempts, window, clock);
         writer = new RunWriter(store, mail, this.attempts, attempts, metrics, ends, logger);
+        messages = new MessageIntake(mail, ends, logger);
     }
 
     /// <summary>Handles the submission of a run that is not stored yet.</summary>
@@ -239,6 +241,10 @@ public sealed class RunDriver
         mail.Again(work, cause, team, context.Message, Backoff.After(times, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue));
     }
 
+    /// <summary>Handles a message for a run's steps, whether or not the run is stored yet.</summary>
+    internal Task StoreMessageAsync(ConsumeContext<SendRunMessage> context) =>
+        messages.StoreAsync(context.Message, RunDelivery.Of(context));
+
     /// <summary>A compensating parent waits for its child runs. A finished child notifies it when its compensation state changes, or when it is cancelled or compensated.</summary>
     internal static bool TellsCaller(RunState before, RunState next, IRunMessage message) =>
         next.IsTerminal && (message is CancelRun or UndoRun || next.Ending?.Standing != before.Ending?.Standing);
@@ -254,6 +260,7 @@ public sealed class RunDriver
         if (parent is not null && submission.Parent is { } caller)
         {
             (saga.ParentRunId, saga.ParentStepId, saga.ParentCall) = (caller.RunId, caller.StepId, caller.Call);
+            saga.TreeRootId = parent.Root;
             store.Below(work, submission.RunId, caller.RunId, parent);
         }
         saga.Budgets = await store.Chains.StartAsync(submission, isChild: parent is not null, delivery);

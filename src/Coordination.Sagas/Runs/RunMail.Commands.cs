@@ -25,6 +25,7 @@ internal sealed partial class RunMail
                 Records = run[step.StepId].Records,
                 Priority = saga.Priority,
                 FairnessKey = saga.FairnessKey,
+                RootRunId = RootOf(saga),
             };
             return (execute, execute.AgentType, Step(saga, cause, step.StepId, step.Attempt, run.DeadlineAt));
         }
@@ -35,10 +36,14 @@ internal sealed partial class RunMail
             Records = run[undo.StepId].Records,
             Priority = saga.Priority,
             FairnessKey = saga.FairnessKey,
+            RootRunId = RootOf(saga),
         };
         // After this deadline the run no longer waits for the compensation.
         return (compensate, compensate.AgentType, Step(saga, cause, undo.StepId, undo.Attempt, run.LatestUndo(limits)));
     }
+
+    /// <summary>An older host stored no root. The transaction id is the root's id in every tree that the library has submitted.</summary>
+    private static Guid? RootOf(RunSaga saga) => saga.ParentRunId is null ? null : saga.TreeRootId ?? saga.TransactionId;
 
     private static TimeSpan TimeOf(RunAction command) =>
         command is RunAction.Dispatch step ? step.Timeout : ((RunAction.Compensate)command).Timeout;

@@ -251,6 +251,9 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
             )
         );
 
+    public void Refused(IUnitOfWork work, Envelope cause, RunMessageRefused refusal) =>
+        work.Send(ContractOutgoing.Publish(refusal, envelopes.CausedBy(cause) with { RunId = refusal.RunId }));
+
     /// <summary>Redelivers a message to the run endpoint after a delay, on behalf of its original sender.</summary>
     public void Again(IUnitOfWork work, Envelope cause, Team? team, object message, TimeSpan delay) =>
         work.Send(

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// Deletes runs past their retention period, each in one transaction with its history, stored bodies and joined submissions. It also deletes old rejections. An
+/// Deletes runs past their retention period, each in one transaction with its history, messages, stored bodies and joined submissions. It also deletes old rejections. An
 /// unfinished run is never deleted. If teams exist, it deletes old effects and journals too, because their workers may not. It works in small batches with pauses between
 /// them, and any number of processes can run it.
 /// </summary>
@@ -51,7 +51,7 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, time, cancellationToken);
         }
 
-        while (await RemoveLostAsync(cancellationToken) > 0)
+        while (await RemoveLostAsync(cancellationToken) + await RemoveLostMessagesAsync(cancellationToken) > 0)
         {
             await Task.Delay(Pause, time, cancellationToken);
         }
@@ -145,6 +145,7 @@ internal sealed partial class RunRetention(
                 ("run_join", "joined_run_id"),
                 ("run_child", "run_id"),
                 ("run_rerun", "run_id"),
+                ("run_message", "run_id"),
                 ("stored_body", "run_id"),
                 ("run", "run_id"),
             }
@@ -178,6 +179,24 @@ internal sealed partial class RunRetention(
                     AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} r WHERE r.run_id = b.run_id)
                     AND NOT EXISTS (SELECT 1 FROM {sql.Table("outbox")} o WHERE o.group_id = b.run_id)
                     AND NOT EXISTS (SELECT 1 FROM {sql.Table("dead_letter")} d WHERE d.group_id = b.run_id AND d.state = 'open')
+                  LIMIT @limit)
+                """,
+                ("keep", -(long)KeepLost.TotalMilliseconds, ColumnKind.Int64),
+                Limit
+            ),
+            cancellationToken
+        );
+
+    /// <summary>Deletes messages that were stored early for a run that never started.</summary>
+    private Task<int> RemoveLostMessagesAsync(CancellationToken cancellationToken) =>
+        units.ExecuteAsync(
+            new Statement(
+                $"""
+                DELETE FROM {sql.Table("run_message")} WHERE run_id IN (
+                  SELECT m.run_id FROM {sql.Table("run_message")} m WHERE m.early AND m.sent_at < (SELECT {sql.NowPlus("@keep")})
+                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} r WHERE r.run_id = m.run_id)
+                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("outbox")} o WHERE o.group_id = m.run_id)
+                    AND NOT EXISTS (SELECT 1 FROM {sql.Table("dead_letter")} d WHERE d.group_id = m.run_id AND d.state = 'open')
                   LIMIT @limit)
                 """,
                 ("keep", -(long)KeepLost.TotalMilliseconds, ColumnKind.Int64),

@@ -68,6 +68,9 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The name that the parent step gave this run. It is set only if the step awaits the run.</summary>
     public string? ParentCall { get; set; }
 
+    /// <summary>The run at the top of the tree; null for that run, and for a child run that an older host accepted.</summary>
+    public Guid? TreeRootId { get; set; }
+
     /// <summary>The time up to which pauses are accounted for; null if the run was never paused.</summary>
     public DateTimeOffset? StoodUntil { get; set; }
 

@@ -28,6 +28,14 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
                 e.OnMissingInstance(missing => missing.Execute(driver.CancelLater));
             }
         );
+        Event(
+            () => MessageSent,
+            e =>
+            {
+                e.CorrelateById(context => context.Message.RunId);
+                e.OnMissingInstance(missing => missing.ExecuteAsync(driver.StoreMessageAsync));
+            }
+        );
         OfKnownRun(() => UndoRequested);
         OfKnownRun(() => StepDone);
         OfKnownRun(() => StepFailed);
@@ -43,6 +51,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
             When(Submitted).ThenAsync(driver.HandleAsync),
             Ignore(RerunSubmitted),
             When(CancelRequested).ThenAsync(driver.HandleAsync),
+            When(MessageSent).ThenAsync(driver.StoreMessageAsync),
             When(UndoRequested).ThenAsync(driver.HandleAsync),
             When(StepDone).ThenAsync(driver.HandleAsync),
             When(StepFailed).ThenAsync(driver.HandleAsync),
@@ -68,6 +77,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
     public Event<SubmitRun> Submitted { get; private set; } = null!;
     public Event<SubmitRerun> RerunSubmitted { get; private set; } = null!;
     public Event<CancelRun> CancelRequested { get; private set; } = null!;
+    public Event<SendRunMessage> MessageSent { get; private set; } = null!;
     public Event<UndoRun> UndoRequested { get; private set; } = null!;
     public Event<StepCompleted> StepDone { get; private set; } = null!;
     public Event<StepFailed> StepFailed { get; private set; } = null!;

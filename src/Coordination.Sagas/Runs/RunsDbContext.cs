@@ -28,6 +28,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         nameof(RunSaga.ParentRunId),
         nameof(RunSaga.ParentStepId),
         nameof(RunSaga.ParentCall),
+        nameof(RunSaga.TreeRootId),
         nameof(RunSaga.WatchedBy),
         nameof(RunSaga.Budgets),
         nameof(RunSaga.Priority),

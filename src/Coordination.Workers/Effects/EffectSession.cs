@@ -8,7 +8,7 @@ namespace Coordination.Workers;
 /// The effects of one attempt. <see cref="EffectRules"/> chooses the action for each: a call (<see cref="EffectCalls"/>), a replay of the recorded
 /// result, or the resolution of an unknown outcome (<see cref="EffectDoubts"/>). An agent may use it for parallel effects.
 /// </summary>
-internal sealed class EffectSession
+internal sealed partial class EffectSession
 {
     private static readonly TimeSpan ModelTimeout = TimeSpan.FromMinutes(10);
 
@@ -70,8 +70,8 @@ internal sealed class EffectSession
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
     public bool HasDoubt => ledger.HasDoubt;
 
-    /// <inheritdoc cref="ReplayGuard.Forgotten"/>
-    public IReadOnlyList<string> Forgotten => replay.Forgotten;
+    /// <summary>The effects and messages of earlier attempts that this attempt has left out.</summary>
+    public IReadOnlyList<string> Forgotten => [.. replay.Forgotten.Concat(ForgottenMessages).Take(ReplayGuard.MaxListed)];
 
     /// <inheritdoc cref="EffectLedger.Resumed"/>
     public IReadOnlyList<JournalRecord> Resumed => ledger.Resumed;
@@ -86,6 +86,7 @@ internal sealed class EffectSession
     public async Task EndAsync()
     {
         await underWay.DrainAsync();
+        await (Volatile.Read(ref mailbox)?.CloseAsync() ?? Task.CompletedTask);
         await FlushAsync();
     }
 

@@ -18,6 +18,9 @@ internal interface IEffectJournal
     /// <summary>Loads a result that the journal stores by reference; null if it has been deleted.</summary>
     Task<byte[]?> ReadAsync(BodyReference result);
 
+    /// <summary>Finds the run's oldest unread message of a name. A record with <see cref="JournalRecord.Takes"/> reads it.</summary>
+    Task<StoredRunMessage?> NextMessageAsync(string name);
+
     /// <summary>Throws if the lease may have expired. This is the last check before a call.</summary>
     void ThrowIfLost();
 
@@ -44,7 +47,7 @@ internal enum AppendResult
 {
     Stored,
 
-    /// <summary>The effect's row is not as the caller believed: read the journal again.</summary>
+    /// <summary>The effect's row is not as the caller believed: read the journal again. Or another step has read the message.</summary>
     Changed,
 
     /// <summary>Another step has reserved the business effect.</summary>

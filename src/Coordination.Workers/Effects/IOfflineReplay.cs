@@ -5,4 +5,7 @@ internal interface IOfflineReplay
 {
     /// <summary>Returns if the journal alone can answer the request. Otherwise throws the recorded failure, or the difference from the recording.</summary>
     Task AdmitAsync(EffectIntent intent, EffectState? known, EffectMove move);
+
+    /// <summary>Throws the difference from the recording, for a check or a wait for a message that has no recorded result.</summary>
+    void Receiving(ReceiveCall call);
 }

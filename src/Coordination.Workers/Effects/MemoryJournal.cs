@@ -13,6 +13,10 @@ internal sealed class MemoryJournal(TimeProvider time, IEnumerable<JournalRecord
     /// <summary>How far sleeps have moved this journal's clock ahead.</summary>
     public TimeSpan Skipped { get; set; }
 
+    public MemoryMessages Messages { get; } = new();
+
+    public Task<StoredRunMessage?> NextMessageAsync(string name) => Task.FromResult(Messages.Next(name, Now));
+
     public DateTimeOffset Now
     {
         get
@@ -34,6 +38,11 @@ internal sealed class MemoryJournal(TimeProvider time, IEnumerable<JournalRecord
     {
         lock (gate)
         {
+            if (added is [.., { Takes: { } take }] && !Messages.Take(take.Id))
+            {
+                return Task.FromResult(AppendResult.Changed);
+            }
+
             records.AddRange(added);
             if (change is { Redeems: true, Intent: { Decision: { } decision } intent })
             {

@@ -17,8 +17,8 @@ internal sealed class ReplayGuard(
 )
 {
     public const string QuestionPrefix = "diverged:";
+    public const int MaxListed = 20;
 
-    private const int MaxListed = 20;
     private const int MaxShownArgs = 1_200;
     private const int KeyPrefix = 20;
 
@@ -46,6 +46,14 @@ internal sealed class ReplayGuard(
         lock (gate)
         {
             requested.Add(key);
+        }
+    }
+
+    public bool WasRequested(string key)
+    {
+        lock (gate)
+        {
+            return requested.Contains(key);
         }
     }
 

@@ -33,6 +33,15 @@ internal sealed record SessionSettings
     /// <summary>Whether the attempt holds a worker's slot, which other attempts may be waiting for.</summary>
     public bool HasSlot { get; init; }
 
+    /// <summary>How long the attempt may wait for a message in its slot before it is suspended.</summary>
+    public Func<TimeSpan> WaitInPlace { get; init; } = () => TimeSpan.Zero;
+
+    /// <summary>When half of the step's timeout has passed, by the database clock; null in a test.</summary>
+    public DateTimeOffset? HalfOfTimeout { get; init; }
+
+    /// <summary>Set in a test: advances the clock to the next message of a name, at most to the given time.</summary>
+    public Func<string, DateTimeOffset, CancellationToken, Task>? SkipWaitAsync { get; init; }
+
     /// <summary>Stops the attempt.</summary>
     public CancellationToken Stop { get; init; }
 

@@ -28,6 +28,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     /// <inheritdoc cref="IEffectJournal.StopOfAsync"/>
     public Task<FleetStop?> StopOfAsync(EffectIntent intent) => journal.StopOfAsync(intent);
 
+    /// <inheritdoc cref="IEffectJournal.NextMessageAsync"/>
+    public Task<StoredRunMessage?> NextMessageAsync(string name) => journal.NextMessageAsync(name);
+
     public Task<DecisionAdmission> AdmitAsync(EffectIntent intent, CancellationToken cancellationToken) =>
         journal.AdmitAsync(intent, cancellationToken);
 

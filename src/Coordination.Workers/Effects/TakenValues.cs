@@ -23,6 +23,9 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     /// <summary>The recorded values that this attempt has not taken yet, oldest first. Those of an earlier release have no sequence.</summary>
     private readonly LinkedList<(string Kind, string? Sequence, string Value)> earlier = [];
 
+    /// <summary>Names the last call that the current branch has made.</summary>
+    public string Sequence => branch.Value?.Sequence ?? AtStart;
+
     public DateTimeOffset Now() => TimeAfter(Time, TimeSpan.Zero);
 
     public DateTimeOffset EndOfSleep(TimeSpan duration) => TimeAfter(SleepEnd, duration);
@@ -69,7 +72,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     private string Take(string kind, Func<string> make)
     {
         var inside = EffectScope.Current?.Key ?? ToolCall.CurrentId;
-        var sequence = inside ?? branch.Value?.Sequence ?? AtStart;
+        var sequence = inside ?? Sequence;
         lock (gate)
         {
             if ((Next(kind, one => one is null || one == sequence) ?? (inside is null ? Next(kind, IsLeftOver) : null)) is { } before)

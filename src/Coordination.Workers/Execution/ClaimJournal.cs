@@ -105,6 +105,8 @@ internal sealed class ClaimJournal(
         return DecisionGateRules.Judge(intent, Claim.Envelope.Tenant, Claim.Command.RunId, Claim.Command.StepId, decision, use);
     }
 
+    public Task<StoredRunMessage?> NextMessageAsync(string name) => CertainlyAsync(() => MessageTable.NextAsync(units, Claim, name));
+
     public void ThrowIfLost()
     {
         if (attempt.IsLost)
@@ -133,6 +135,10 @@ internal sealed class ClaimJournal(
             {
                 await CommitAsync(records, change);
                 return AppendResult.Stored;
+            }
+            catch (Exception error) when (MessageTable.IsTaken(error))
+            {
+                return unknown && await IsStoredAsync(records) ? AppendResult.Stored : AppendResult.Changed;
             }
             catch (GuardFailedException guard)
             {
@@ -219,6 +225,11 @@ internal sealed class ClaimJournal(
         foreach (var record in records)
         {
             journal.Append(work, Claim, record);
+        }
+
+        if (records[^1].Takes is { } take)
+        {
+            work.Execute(MessageTable.Take(units.Dialect, Claim, take));
         }
 
         switch (change)

@@ -49,6 +49,8 @@ internal sealed class EffectSessions(
                     claim.Envelope.Deadline is { } end && end <= claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs),
                 OutageAllowance = options.OutageAllowance,
                 HasSlot = true,
+                WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
+                HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
                 Stop = attempt.Stopped,
                 StopCause = () => attempt.Cause,
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,

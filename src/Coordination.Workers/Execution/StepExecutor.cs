@@ -49,6 +49,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
                 {
                     CurrentEffect = () => EffectScope.Current?.Key,
                     FlushAsync = () => effects?.FlushAsync() ?? Task.CompletedTask,
+                    MessageId = effects is null ? null : effects.MessageId,
                 };
         var context = new StepContext(progress)
         {
@@ -57,6 +58,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
                     ? null
                     : new ChildRuns(runs, caller, Calls(agent, command, effects, stop), effects.Suspension),
             RunId = command.RunId,
+            RootRunId = command.RootRunId ?? command.RunId,
             StepId = command.StepId,
             Attempt = command.Attempt,
             AgentType = agent.Type,
@@ -149,10 +151,14 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         {
             Undoes = command.Compensating,
             MayHaveHistory = effects.MayHaveHistory,
-            InPlace = () => agent.Options.WaitInPlace ?? (agent.Slots.Free > 0 ? InPlace : TimeSpan.Zero),
+            InPlace = () => WaitInPlace(agent),
             Answers = (command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
             Stop = stop,
         };
+
+    /// <summary>How long a step may wait for a child run or a message before it is suspended.</summary>
+    public static TimeSpan WaitInPlace(AgentRegistration agent) =>
+        agent.Options.WaitInPlace ?? (agent.Slots.Free > 0 ? InPlace : TimeSpan.Zero);
 
     /// <summary>A step holds its slot for so long at most while it waits; beyond that, suspending it is cheaper.</summary>
     private static readonly TimeSpan InPlace = TimeSpan.FromSeconds(1);

@@ -243,6 +243,13 @@ internal static partial class WorkerLog
         "Effect {Tool} of step {StepId} of run {RunId} succeeded, but its result of {Bytes} bytes could not be stored; the journal records the effect without a result"
     )]
     public static partial void ResultNotKept(this ILogger logger, Exception exception, string? tool, string stepId, Guid runId, int bytes);
+
+    [LoggerMessage(
+        3248,
+        LogLevel.Warning,
+        "Step {StepId} of run {RunId} skipped message {MessageId} named {Name}: its payload does not fit {Type}"
+    )]
+    public static partial void MessageSkipped(this ILogger logger, string messageId, string name, string stepId, Guid runId, string type);
 }
 
 /// <summary>The scope of an effect in a log message. Model calls and tools without a scope have an empty one.</summary>

@@ -33,7 +33,7 @@ public sealed class AgentOptions
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>
-    /// How long a step that waits for a child run keeps its slot and its memory before it is suspended. If null, one second, provided that another
+    /// How long a step that waits for a child run or a message keeps its slot and its memory before it is suspended. If null, one second, provided that another
     /// slot is free. 0 to 1 day; the attempt's timeout keeps running.
     /// </summary>
     public TimeSpan? WaitInPlace { get; set; }

@@ -107,6 +107,16 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
         };
     }
 
+    public void Receiving(ReceiveCall call)
+    {
+        var what = $"message '{call.Name}'";
+        throw Raise(
+            call.Until is null
+                ? new(call.Name, $"the agent asks for a {what} more often than the recording.", Divergence.Nothing, what) { Hint = Ending }
+                : new(call.Name, $"the recording ends during a wait for a {what}.", "(no outcome)", "(waits for it)") { Hint = Ending }
+        );
+    }
+
     public void Starting(string name, RunPlan plan)
     {
         lock (gate)
@@ -151,6 +161,14 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             if (Unused().Find(IsRequired) is { } call)
             {
                 Raise(Divergence.OfSkipped(call, prompts));
+            }
+            else if (
+                !SkipsEarlierAttempts
+                && session().ForgottenMessages.FirstOrDefault(one => step.Forgotten?.Contains(one, StringComparison.Ordinal) is not true)
+                    is { } message
+            )
+            {
+                Raise(new(message, "the agent returned without receiving a recorded message.", message, Divergence.Nothing));
             }
             else if (
                 !SkipsEarlierAttempts

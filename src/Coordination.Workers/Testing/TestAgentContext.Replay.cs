@@ -19,7 +19,7 @@ public sealed partial class TestAgentContext
 
     /// <summary>
     /// Loads a step from the file that <c>coordination runs export</c> has written. The context returns the recorded model answers, results, times, ids,
-    /// people's answers, child runs and shared records. It never makes a call: it throws <see cref="ReplayDivergedException"/> instead.
+    /// messages, people's answers, child runs and shared records. It never makes a call: it throws <see cref="ReplayDivergedException"/> instead.
     /// </summary>
     /// <param name="path">The export file.</param>
     /// <param name="stepId">The step's id in the plan.</param>
@@ -120,6 +120,7 @@ public sealed partial class TestAgentContext
         var context = new TestAgentContext(recorded)
         {
             RunId = run.RunId,
+            RootRunId = run.RootRunId ?? run.RunId,
             StepId = step.Id,
             Attempt = step.Attempt,
             AgentType = step.AgentType,

@@ -71,6 +71,7 @@ public sealed partial class TestAgentContext : AgentContext
         var next = new TestAgentContext(journal)
         {
             RunId = RunId,
+            RootRunId = RootRunId,
             StepId = StepId,
             Attempt = Attempt + 1,
             AgentType = AgentType,
@@ -279,6 +280,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Tenant = Tenant,
                 Definition = TestDefinition,
                 Offline = course,
+                SkipWaitAsync = SkipWaitAsync,
                 Epoch = 1,
                 Worker = "test",
                 Deadline = Deadline,

@@ -34,8 +34,21 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         var (steps, size) = (new List<StepRecording>(), new Size(isOneStep: stepId is not null));
         foreach (var step in run.Steps.Where(step => stepId is null || step.Id == stepId))
             steps.Add(await StepAsync(file, run, step, size, cancellationToken));
-        return new RunRecording(run.RunId, file.Run.Tenant, file.Run.Name, RunJson.NameOf(run.Status), steps);
+        return new RunRecording(run.RunId, file.Run.Tenant, file.Run.Name, RunJson.NameOf(run.Status), steps)
+        {
+            RootRunId = await RootAsync(run.RunId, cancellationToken),
+        };
     }
+
+    private async Task<Guid?> RootAsync(Guid runId, CancellationToken cancellationToken) =>
+        await reads.QueryAsync(
+            new Statement($"SELECT root_run_id FROM {sql.Table("coord_v1_children")} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
+            row => sql.ReadGuid(row, 0),
+            cancellationToken
+        )
+            is [var root]
+            ? root
+            : null;
 
     private async Task<RunState> StateAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.FindAsync(

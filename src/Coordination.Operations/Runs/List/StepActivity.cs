@@ -13,6 +13,8 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     public long Answers { get; init; }
     public long InputTokens { get; init; }
     public long OutputTokens { get; init; }
+
+    /// <summary>Sleeps and waits for messages.</summary>
     public long Sleeps { get; init; }
 
     /// <summary>The numbers of answers with each of the <see cref="AnswerNotes"/>.</summary>
@@ -29,7 +31,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
             new Statement(
                 $"""
                 SELECT run_id, step_id, {Sum(Answer)}, {Sum(Answer, "input_tokens")}, {Sum(Answer, "output_tokens")},
-                  {Sum("kind = 'decision' AND tool = 'sleep'")},
+                  {Sum($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")},
                   {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, count(*)
                 FROM {sql.Table("coord_v1_journal")} WHERE {sql.AnyOf("run_id", "@runs")} AND NOT compensating
                 GROUP BY run_id, step_id ORDER BY min(seq)

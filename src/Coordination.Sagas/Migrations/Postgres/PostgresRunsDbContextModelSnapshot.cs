@@ -350,6 +350,10 @@ namespace Coordination.Sagas.Migrations.Postgres
                         .HasColumnType("text")
                         .HasColumnName("locks");
 
+                    b.Property<Guid?>("TreeRootId")
+                        .HasColumnType("uuid")
+                        .HasColumnName("tree_root_id");
+
                     b.Property<string>("Priority")
                         .HasColumnType("text")
                         .HasColumnName("priority");

@@ -344,6 +344,10 @@ namespace Coordination.Sagas.Migrations.Sqlite
                         .HasColumnType("TEXT")
                         .HasColumnName("locks");
 
+                    b.Property<Guid?>("TreeRootId")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("tree_root_id");
+
                     b.Property<string>("Priority")
                         .HasColumnType("TEXT")
                         .HasColumnName("priority");

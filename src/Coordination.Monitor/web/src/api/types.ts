@@ -109,7 +109,8 @@ export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earl
  * A suspended step keeps the status `dispatched` or `compensating`. A worker writes the text of what it waits for.
  * A newer server may send other reasons.
  */
-export type SuspensionReason = 'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock'
+export type SuspensionReason =
+  'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock' | 'message'
 
 // GET /decisions   what waits for a person's word, the most urgent first
 export interface OpenDecisions {

@@ -653,7 +653,7 @@ describe('a suspended run', () => {
     const markup = html(createElement(OverviewPage), [
       ['overview', '/overview', overview],
       counted('status:running waits:person', 1),
-      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock', 3),
+      counted('status:running -waits:person waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock,message', 3),
     ])
     expect(textOf(markup)).toContain('1 Running 1 Awaiting input 3 Suspended')
   })

@@ -117,7 +117,7 @@ const Typical = ({ rows }: { rows: readonly TypicalDuration[] }) => (
 
 const order: readonly RunStatus[] = ['running', 'compensating', 'cancelling', 'failed', 'partial', 'expired', 'cancelled', 'completed']
 const waitingForPeople = 'status:running waits:person'
-const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock'
+const suspensions = 'waits:paused,sleep,backoff,child-runs,no-compatible-worker,budget,backend,lock,message'
 const suspendedRuns = `status:running -waits:person ${suspensions}`
 
 interface Tile {

@@ -32,6 +32,7 @@ export const suspensionMarks: Record<SuspensionReason, Mark> = {
   budget: { tone: 'warn', icon: 'coin', word: 'Over budget' },
   backend: { tone: 'warn', icon: 'hourglass', word: 'Waiting for a backend' },
   lock: { tone: 'warn', icon: 'lock', word: 'Waiting for a lock' },
+  message: { tone: 'idle', icon: 'clock', word: 'Waiting for a message' },
 }
 export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
 /** A kind of wait that this page does not know is a suspension, too. */

@@ -1,0 +1,41 @@
+namespace Coordination.Workers;
+
+public sealed partial class RunClient
+{
+    private readonly MessageSender messages;
+
+    /// <summary>
+    /// Sends a message to a run. It is stored until one of the run's steps receives it, and wakes a step that waits for it. The run may have been submitted only a moment
+    /// ago. A team's login may send to the runs that it submitted and their child runs; a team for people to all runs of its tenant.
+    /// </summary>
+    /// <param name="runId">The run. Its parent and its child runs do not see the message.</param>
+    /// <param name="name">The name under which agents receive it: 1 to 64 characters from a-z, 0-9, '-' and '_'.</param>
+    /// <param name="payload">Up to 64 KB, serialized by the agents' JSON rules (camelCase).</param>
+    /// <param name="id">
+    /// Makes it safe to repeat the call: a run stores one message for each id. 1 to 100 printable ASCII characters. By default it is new; inside a step it is recorded, so
+    /// that a replay sends nothing.
+    /// </param>
+    /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <exception cref="RunMessageException">The message was refused. <see cref="RunMessageException.Cause"/> says why.</exception>
+    /// <exception cref="ArgumentException">The name or the id is invalid, or the payload cannot be written as JSON.</exception>
+    public async Task<MessageReceipt> SendAsync(
+        Guid runId,
+        string name,
+        object? payload,
+        string? id = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        MessageRules.CheckName(name);
+        var json = MessageRules.JsonOf(payload);
+        id = CurrentStep.Value switch
+        {
+            null => id ?? $"{Guid.CreateVersion7()}",
+            { MessageId: { } recorded } => recorded(id),
+            _ => id ?? throw new ArgumentException("An Inline agent has no journal, so it must give its messages ids.", nameof(id)),
+        };
+        MessageRules.CheckId(id);
+        await CurrentStep.FlushAsync();
+        return await messages.SendAsync(new NewMessage(runId, id, name, json), cancellationToken);
+    }
+}

@@ -1,0 +1,175 @@
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Host.CommandLine;
+using Coordination.Persistence;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using RabbitMQ.Client;
+
+namespace Coordination.Host.Tests;
+
+[Trait("needs", "servers")]
+[Collection(OnTheStreet.Name)]
+public sealed class When_messages_are_sent_to_the_run_of_a_team(Street street) : IDisposable
+{
+    private readonly string file = Path.GetTempFileName();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => File.Delete(file);
+
+    [Fact]
+    public async Task Its_submitter_a_team_for_people_and_an_operator_may_send_and_the_export_replays()
+    {
+        var desk = (await street.StartAsync("desk", _ => { })).Services.GetRequiredService<RunClient>();
+        var run = await ListenAsync();
+        await street.Shop.SendAsync(run, "chat", "shop", "1", Cancel);
+        await WaitsAsync(run);
+        var stranger = Should.ThrowAsync<RunMessageException>(
+            street.Blue.GetRequiredService<RunClient>().SendAsync(run, "chat", "blue", "2", Cancel)
+        );
+        await desk.SendAsync(run, "chat", "desk", "2", Cancel);
+        (await TypeAsync("send", $"{run}", "chat", "{\"no\": \"text\"}", "--id", "misfit")).ExitCode.ShouldBe(ExitCode.Ok);
+        await TypeAsync("send", $"{run}", "other", "\"\\u001b[2J\u202e\"", "--id", "unread");
+        (await TypeAsync("send", $"{run}", "chat", "end")).ExitCode.ShouldBe(ExitCode.Usage);
+        (await TypeAsync("show", $"{run}")).All.ShouldContain("messages     4");
+        await TypeAsync("send", $"{run}", "chat", "\"end\"");
+
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Outputs["listen"].GetProperty("note").GetString().ShouldBe("shop,desk");
+        (await stranger).Cause.ShouldBe(MessageRefusal.UnknownRun);
+        var (shown, late) = ((await TypeAsync("show", $"{run}")).All, await TypeAsync("send", $"{run}", "chat", "1"));
+        shown.ShouldContain("messages     5: 1 unread, 1 skipped");
+        shown.ShouldContain($"{street.Logins["desk"].Name}\tread by listen\t\"desk\"");
+        shown.ShouldContain("skipped by listen: payload");
+        shown.ShouldNotContain("\u202e", Case.Sensitive);
+        (late.ExitCode, late.Error.Contains("has already ended: completed", StringComparison.Ordinal)).ShouldBe((ExitCode.Failed, true));
+        (await TypeAsync("send", $"{run}", "chat", "\"shop\"", "--id", "1")).All.ShouldContain("already, and read it");
+        (await TypeAsync("again", $"{run}", "--from", "listen", "--dry-run")).Error.ShouldContain("does not get the 5 message(s)");
+
+        await TypeAsync("export", $"{run}", "--to", file);
+        (await TestAgentContext.FromExport(file, "listen").ReplayAsync(new Street.Listener(), Cancel)).Note.ShouldBe("shop,desk");
+        await Should.ThrowAsync<ReplayDivergedException>(TestAgentContext.FromExport(file, "listen").ReplayAsync(new Counter(1), Cancel));
+        await Should.ThrowAsync<ReplayDivergedException>(TestAgentContext.FromExport(file, "listen").ReplayAsync(new Counter(4), Cancel));
+    }
+
+    [Fact]
+    public async Task Over_AMQP_they_may_overtake_the_submission_and_a_refusal_is_published()
+    {
+        await using var connection = await Street.ConnectAsync(street.Virtual);
+        await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancel);
+        const string Refusals = "coordination.run-message-refused.v1";
+        await channel.ExchangeDeclareAsync(Refusals, ExchangeType.Fanout, durable: true, cancellationToken: Cancel);
+        var queue = (await channel.QueueDeclareAsync(cancellationToken: Cancel)).QueueName;
+        await channel.QueueBindAsync(queue, Refusals, "", cancellationToken: Cancel);
+        var (run, never) = (Guid.CreateVersion7(), Guid.CreateVersion7());
+        await using var owner = NpgsqlDataSource.Create(street.Owner);
+        var foreign = Message(run, "foreign", "blue");
+        await street.SendAsync("shop", Message(run, "1", "early"));
+        await street.SendAsync("blue", foreign);
+        await Eventually.Until(
+            async () => (await owner.ReadAsync($"SELECT id FROM coordination.run_message WHERE run_id = '{run}'")).Count == 2,
+            Street.Patience,
+            "both messages to be stored",
+            Cancel
+        );
+
+        await ListenAsync(run);
+        await WaitsAsync(run);
+        await street.SendAsync(
+            "shop",
+            Message(run, "1", "changed"),
+            Message(run, "large", new string('x', 70_000)),
+            Message(run, "2", "end")
+        );
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Outputs["listen"].GetProperty("note").GetString().ShouldBe("early");
+        // With few hops left the host does not wait for the run.
+        var hurried = Message(never, "lost", "");
+        hurried = Store.Team.With(hurried, EnvelopeHeaders.Hops, "5");
+        foreign = Message(run, "again", "blue");
+        await street.SendAsync("shop", Message(run, "3", "late"), hurried);
+        await street.SendAsync("blue", foreign);
+
+        var refused = new List<string>();
+        await Eventually.Until(
+            async () =>
+            {
+                if (await channel.BasicGetAsync(queue, autoAck: true, Cancel) is { } got && JsonElement.Parse(got.Body.Span) is var body)
+                    refused.Add($"{body.GetProperty("id")} {body.GetProperty("cause")}");
+                return refused.Count(one => !one.StartsWith("foreign", StringComparison.Ordinal)) == 4;
+            },
+            Street.Patience,
+            "four refusals",
+            Cancel
+        );
+        ((string[])["1 id-conflict", "large too-large", "3 run-ended", "lost unknown-run"]).ShouldBeSubsetOf(refused);
+        (await street.ParkedAsync(foreign)).Reason.ShouldBe(ReasonCode.SenderMismatch);
+        (await owner.ReadAsync($"SELECT id FROM coordination.run_message WHERE run_id IN ('{run}', '{never}') ORDER BY id")).ShouldBe([
+            "1",
+            "2",
+        ]);
+        await using var shop = NpgsqlDataSource.Create(street.Logins["shop"].Database);
+        (await shop.ReadAsync($"SELECT outcome FROM coordination.message_send('{run}', '3', 'chat', '\"late\"')")).ShouldBe(["run-ended"]);
+    }
+
+    [Fact]
+    public async Task Another_team_neither_reads_nor_takes_them()
+    {
+        var run = await ListenAsync();
+        await WaitsAsync(run);
+        await street.Shop.SendAsync(run, "other", "secret", "1", Cancel);
+        await using var owner = NpgsqlDataSource.Create(street.Owner);
+        await using var red = NpgsqlDataSource.Create(street.Logins["red"].Database);
+        await using var blue = NpgsqlDataSource.Create(street.Logins["blue"].Database);
+        var claim = (await owner.ReadAsync($"SELECT id::text FROM coordination.step_claim WHERE run_id = '{run}'")).Single();
+        var next = $"SELECT payload FROM coordination.message_next('{claim}', 'other')";
+
+        (await blue.ReadAsync(next)).ShouldBeEmpty();
+        await Should.ThrowAsync<PostgresException>(blue.ReadAsync($"SELECT '' FROM coordination.message_take('{claim}', '1', NULL)"));
+        (await red.ReadAsync(next)).ShouldBe(["\"secret\""]);
+        await street.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
+    }
+
+    private Task<Guid> ListenAsync(Guid? id = null) =>
+        street.Shop.SubmitAsync(
+            Plan.Named("chat").Step("listen", "red-work", new Street.Parcel(0, "listen")),
+            new SubmitOptions { RunId = id },
+            Cancel
+        );
+
+    private Task WaitsAsync(Guid run) =>
+        Eventually.Until(
+            async () => (await TypeAsync("show", $"{run}")).All.Contains("waits for a message 'chat'", StringComparison.Ordinal),
+            Street.Patience,
+            "the step to wait",
+            Cancel
+        );
+
+    private Task<Typed> TypeAsync(params string[] words) => Typed.RunAsync(["runs", .. words, "--database", street.Owner]);
+
+    private static OutgoingMessage Message(Guid run, string id, string text) =>
+        Street.Message(
+            Wire.RunsEndpoint,
+            new SendRunMessage
+            {
+                RunId = run,
+                Id = id,
+                Name = "chat",
+                Payload = JsonSerializer.SerializeToElement(text),
+            },
+            run
+        );
+
+    /// <summary>Receives a fixed number of messages.</summary>
+    private sealed class Counter(int count) : IAgent<Street.Parcel, int>
+    {
+        public async Task<int> ExecuteAsync(Street.Parcel input, AgentContext context, CancellationToken cancellationToken)
+        {
+            for (var i = 0; i < count; i++)
+                await context.TryReceiveAsync<string>("chat", cancellationToken);
+            return count;
+        }
+    }
+}
