@@ -54,7 +54,16 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<PriceClient>();
         services.TryAddSingleton<BackendAdmin>();
         services.TryAddSingleton<LockAdmin>();
+        services.AddScheduleStore().TryAddSingleton(all => new ScheduleClient(all.GetRequiredService<ScheduleStore>()));
         services.TryAddSingleton(all => new RecordClient(all.GetRequiredService<IUnitOfWorkFactory>()));
+        return services;
+    }
+
+    internal static IServiceCollection AddScheduleStore(this IServiceCollection services)
+    {
+        services.TryAddSingleton<DatabaseClock>();
+        services.TryAddSingleton<ScheduleClock>();
+        services.TryAddSingleton<ScheduleStore>();
         return services;
     }
 }

@@ -40,6 +40,7 @@ internal static class Bounds
     public const long DeadlineMs = 2_592_000_000;
 
     /// <summary>Locks and shared records of one step or run.</summary>
+    public const long StartAtUnixMs = 253_402_300_799_999;
     public const int Locks = 8;
     public const int LockNameLength = 200;
 

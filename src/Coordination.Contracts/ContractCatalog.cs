@@ -86,11 +86,12 @@ public static class ContractCatalog
     /// <inheritdoc cref="For(Type)"/>
     public static ContractInfo For<T>() => For(typeof(T));
 
-    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission whose plan has locks or shared records.</summary>
+    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission with locks, shared records or a start time.</summary>
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
-    public static ContractInfo Of(object message) => message is SubmitRun { Plan.UsesLocks: true } ? LockedSubmit : For(message.GetType());
+    public static ContractInfo Of(object message) =>
+        message is SubmitRun { Plan.UsesLocks: true } or SubmitRun { StartAtUnixMs: not null } ? LockedSubmit : For(message.GetType());
 
-    /// <summary><c>run.submit.v2</c>, which hosts that do not know locks cannot read.</summary>
+    /// <summary><c>run.submit.v2</c>, which hosts that do not know locks and start times cannot read.</summary>
     internal static ContractInfo LockedSubmit { get; }
 
     internal static bool KnowsName(string name) => Names.Contains(name);

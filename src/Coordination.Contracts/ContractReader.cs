@@ -104,11 +104,10 @@ public static class ContractReader
             var message = JsonSerializer.Deserialize(body.Span, Reading.GetTypeInfo(contract.Type))!;
             if (contract.Major < ContractCatalog.Of(message).Major)
             {
-                return Refused(
-                    contract,
-                    "plan",
-                    $"has locks or shared records, which an older host would ignore. Send it as {ContractCatalog.LockedSubmit.Id}."
-                );
+                var (path, fault) = message is V1.SubmitRun { Plan.UsesLocks: true }
+                    ? ("plan", "has locks or shared records")
+                    : ("startAtUnixMs", "is a start time");
+                return Refused(contract, path, $"{fault}, which an older host would ignore. Send it as {ContractCatalog.LockedSubmit.Id}.");
             }
 
             var broken = ContractRules.Check(message, closedLists: !newer);

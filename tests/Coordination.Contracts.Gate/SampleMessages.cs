@@ -41,6 +41,8 @@ public static class SampleMessages
             },
             full with
             {
+                Parent = full.Parent! with { Call = null },
+                StartAtUnixMs = 1_803_891_600_000,
                 Plan = full.Plan with
                 {
                     Locks = ["ledger", "account/17"],

@@ -5,6 +5,9 @@ namespace Coordination.Client;
 /// <summary>Sanitizes text from agents for messages and display.</summary>
 internal static class Text
 {
+    /// <summary>Returns the message of a refused argument without the parameter's name.</summary>
+    public static string Cause(ArgumentException refused) => refused.Message.Split($" (Parameter '{refused.ParamName}')")[0];
+
     /// <summary>Control characters become blanks, broken surrogates are replaced, and what is longer than <paramref name="max"/> is cut.</summary>
     public static string Bounded(string text, int max)
     {

@@ -98,6 +98,7 @@ internal sealed class RunSubmissions(
                 BusinessScope = options?.BusinessScope,
                 Priority = options?.Priority is { } priority ? EnumNames.Of(priority) : null,
                 FairnessKey = options?.FairnessKey,
+                StartAtUnixMs = StartTime.Write(options?.StartAt),
                 Parent = parent?.Asks(call: null),
                 Origin = step?.Cause.Tenant == tenant ? step.Origin : null,
             }
@@ -108,7 +109,9 @@ internal sealed class RunSubmissions(
             CausationId = step?.Cause.MessageId,
             Deadline = options?.Deadline,
         };
-        return (submission, envelope);
+        return StartTime.Problem(submission.Message, envelope.SentAt) is { } tooFar
+            ? throw new ArgumentException(tooFar.Message, nameof(options))
+            : (submission, envelope);
     }
 
     /// <summary>Submits a step's child run, unless it was submitted before.</summary>
@@ -166,7 +169,7 @@ internal sealed class RunSubmissions(
         return null;
     }
 
-    private static void Check(RunPlan plan)
+    public static void Check(RunPlan plan)
     {
         if (PlanCheck.BeforeSubmission(plan) is { Count: > 0 } problems)
         {

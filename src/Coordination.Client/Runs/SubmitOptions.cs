@@ -32,4 +32,10 @@ public sealed record SubmitOptions
 
     /// <summary>After this moment the submission is not accepted any more.</summary>
     public DateTimeOffset? Deadline { get; init; }
+
+    /// <summary>
+    /// When the run starts, at most 365 days ahead. The host accepts the run at once, so it can be read, awaited and cancelled, and its deadline counts from this time.
+    /// Null or a time in the past starts it now.
+    /// </summary>
+    public DateTimeOffset? StartAt { get; init; }
 }

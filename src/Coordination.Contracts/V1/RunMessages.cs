@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Asks for a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
-/// <remarks>A plan with locks or shared records is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
-[Contract("run.submit", 1, 5)]
+/// <remarks>A submission with locks, shared records or a start time is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
+[Contract("run.submit", 1, 6)]
 public sealed record SubmitRun : IRunMessage
 {
     public required Guid RunId { get; init; }
@@ -30,6 +30,12 @@ public sealed record SubmitRun : IRunMessage
 
     /// <summary>Within a tenant, runs with different keys take turns for slots. 1 to 100 characters. Absent: the parent's, if any. Since 1.5.</summary>
     public string? FairnessKey { get; init; }
+
+    /// <summary>
+    /// When the run starts, in milliseconds since 1970 UTC, at most 365 days ahead. Its deadline counts from then. Absent or in the past: now. Requires
+    /// <c>run.submit.v2</c> with minor version 1.
+    /// </summary>
+    public long? StartAtUnixMs { get; init; }
 }
 
 /// <summary>The step that asked for a run, which is then a child of the step's run.</summary>

@@ -22,6 +22,15 @@ internal static class RunRules
             }
         }
 
+        if (message.StartAtUnixMs is { } startAt)
+        {
+            findings.Range("startAtUnixMs", startAt, 0, Bounds.StartAtUnixMs);
+            if (message.Parent?.Call is not null)
+            {
+                findings.Fault("startAtUnixMs", "must be absent if a step waits for the run (parent.call)");
+            }
+        }
+
         Origin(message.Origin, findings);
         Turn(message.Priority, message.FairnessKey, findings);
         PlanRules.Check("plan", message.Plan, findings);

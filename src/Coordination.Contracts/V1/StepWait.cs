@@ -49,10 +49,13 @@ public static class WaitReason
     /// <summary>The agent waits for a message to its run.</summary>
     public const string Message = "message";
 
+    /// <summary>The run's start time has not come. The host reports this reason itself, before it sends the command.</summary>
+    public const string StartTime = "start-time";
+
     /// <summary>Any other reason.</summary>
     public const string Other = "suspended";
 
     /// <summary>All reasons that this release knows.</summary>
     public static IReadOnlyList<string> All { get; } =
-    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Message, Other];
+    [Backoff, ChildRuns, Paused, NoCompatibleWorker, Sleep, Budget, Backend, Lock, Message, StartTime, Other];
 }

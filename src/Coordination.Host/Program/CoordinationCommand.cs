@@ -34,6 +34,7 @@ internal static class CoordinationCommand
         root.Add(RunsCommand.Build(terminal));
         foreach (var command in StopCommands.Build(terminal))
             root.Add(command);
+        root.Add(Schedules.SchedulesCommand.Build(terminal));
         root.Add(BudgetsCommand.Build(terminal));
         root.Add(PricesCommand.Build(terminal));
         root.Add(SpendCommand.Build(terminal));
@@ -69,7 +70,7 @@ internal static class CoordinationCommand
 
     public static async Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken cancellationToken)
     {
-        var arguments = Build(terminal).Parse(args);
+        var arguments = Build(terminal).Parse(Schedules.SchedulesCommand.JoinMacros(args));
         // What is wrong fits in a line; the whole help would hide it. Only who names no command needs the list of them.
         if (arguments.Action is ParseErrorAction errors)
             errors.ShowHelp = arguments.CommandResult.Command.Subcommands.Count > 0 && arguments.UnmatchedTokens.Count == 0;

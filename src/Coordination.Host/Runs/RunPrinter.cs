@@ -124,7 +124,7 @@ internal static class RunPrinter
                 step.InDoubt ? $"{step.Status} (in doubt)"
                     : step
                         is { Status: "dispatched" or "compensating", WaitReason: not null }
-                            or { WaitReason: Contracts.V1.WaitReason.Lock }
+                            or { WaitReason: Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime }
                         ? $"{step.Status} ({step.WaitReason})"
                     : step.Status,
                 step.Attempt == 0 ? "" : $"{step.Attempt}",

@@ -53,10 +53,16 @@ internal static class SubmitCommand
             Description = "Whom the run serves, for example a customer. Within a tenant, the keys take turns for slots.",
             HelpName = "KEY",
         };
+        var startAt = new Option<string?>("--start-at")
+        {
+            Description =
+                "When the run starts, at most 365 days ahead: a time such as 2027-03-01T09:00+01:00, or a delay such as 30m. Default: now.",
+            HelpName = "TIME",
+        };
         var wait = new Option<bool>("--wait") { Description = "Wait until the run ends. Exits with code 0 only if it completed." };
         var timeout = new Option<double>("--timeout")
         {
-            Description = "With --wait: the maximum number of seconds to wait.",
+            Description = "With --wait: the maximum number of seconds to wait, counted from the start time.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 3_600,
         }.Within(0.001, 2_592_000, "--timeout must be more than 0 and at most 2592000 seconds (30 days).");
@@ -70,12 +76,14 @@ internal static class SubmitCommand
             budget,
             priority,
             fairnessKey,
+            startAt,
             wait,
             timeout,
         }.WithExamples(
             "coordination submit plan.json",
             "coordination submit plan.json --wait --timeout 120 --json",
             "coordination submit plan.json --budget 5",
+            "coordination submit plan.json --start-at 2h",
             "generate-plan | coordination submit - --scope ticket/4711"
         );
         Invocation.Attach(
@@ -98,6 +106,9 @@ internal static class SubmitCommand
                 )
                     throw new CommandFailure(ExitCode.Usage, "--tenant must have 1 to 64 characters from a-z, 0-9 and -.");
                 var usd = Amounts.Usd(budget.Name, arguments.GetValue(budget));
+                var now = TimeProvider.System.GetUtcNow();
+                var start = Times.Moment(startAt.Name, arguments.GetValue(startAt), now);
+                var untilStart = start > now ? start.Value - now : TimeSpan.Zero;
                 var plan = await PlanFile.ReadAsync(arguments.GetValue(file)!, terminal, who, cancellationToken);
                 if (usd is not null)
                     plan = plan with { Budget = (plan.Budget ?? new RunBudget()) with { Usd = usd } };
@@ -110,10 +121,21 @@ internal static class SubmitCommand
                     Tenant = whose,
                     Priority = arguments.GetValue(priority) is { } level ? Enum.Parse<RunPriority>(level, ignoreCase: true) : null,
                     FairnessKey = arguments.GetValue(fairnessKey),
+                    StartAt = start,
                 };
                 var id = await SubmitAsync(office, plan, options, cancellationToken);
+                if (start is not null)
+                    invocation.Output.Note(
+                        $"The start time is {Output.When(start)}{(start > now ? "" : ", which has passed, so the run starts now")}."
+                    );
                 return arguments.GetValue(wait)
-                    ? await ToTheEndAsync(invocation, office, id, TimeSpan.FromSeconds(arguments.GetValue(timeout)), cancellationToken)
+                    ? await ToTheEndAsync(
+                        invocation,
+                        office,
+                        id,
+                        untilStart + TimeSpan.FromSeconds(arguments.GetValue(timeout)),
+                        cancellationToken
+                    )
                     : await ToTheVerdictAsync(invocation, office, id, cancellationToken);
             }
         );
@@ -125,6 +147,10 @@ internal static class SubmitCommand
         try
         {
             return await office.Runs.SubmitAsync(plan, options, cancellationToken);
+        }
+        catch (ArgumentException refused) when (refused.ParamName == nameof(options))
+        {
+            throw CommandFailure.Of(ExitCode.Usage, refused);
         }
         catch (InvalidOperationException refused) when (refused.InnerException is null)
         {

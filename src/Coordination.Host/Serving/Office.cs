@@ -40,6 +40,8 @@ internal sealed class Office : IAsyncDisposable
 
     public LockDesk LockDesk => services.GetRequiredService<LockDesk>();
 
+    public ScheduleDesk Schedules => services.GetRequiredService<ScheduleDesk>();
+
     public ContractReads Contracts => services.GetRequiredService<ContractReads>();
 
     public ContractDesk ContractDesk => services.GetRequiredService<ContractDesk>();

@@ -71,6 +71,7 @@ internal sealed class LiveTopics
         "backends",
         "locks",
         "records",
+        "schedules",
     ];
     private static readonly string[] Single = ["run:", "ballot:", "operation:"];
     private readonly HashSet<string> heard;

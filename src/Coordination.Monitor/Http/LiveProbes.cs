@@ -29,6 +29,7 @@ internal sealed class LiveProbes(Reads reads)
         "backends",
         "locks",
         "records",
+        "schedules",
     ];
 
     public Task<string> OfAsync(string topic, CancellationToken cancellationToken) =>
@@ -78,6 +79,8 @@ internal sealed class LiveProbes(Reads reads)
             ),
             // No index finds the newest first version, and a page of records is cheaper than a probe without one.
             "records" => ProbeAsync($"SELECT {sql.Now}", cancellationToken),
+            // A row also shows the status of its last run, so a probe would cost as much as the page.
+            "schedules" => ProbeAsync($"SELECT {sql.UnixSeconds} / 2", cancellationToken),
             _ => Task.FromResult(""),
         };
 

@@ -150,7 +150,7 @@ internal sealed partial class LiveWatch(
         foreach (var topic in LiveProbes.Topics)
         {
             // The overview shows a little of everything but of timers and queues; its figures over time are read by themselves. Backends, locks and records may change at every probe.
-            var isShown = topic is not ("timers" or "flow" or "figures" or "backends" or "locks" or "records");
+            var isShown = topic is not ("timers" or "flow" or "figures" or "backends" or "locks" or "records" or "schedules");
             if (wanted.Contains(topic) || (isShown && wanted.Contains("overview")))
                 overview |= News(topic, await probes.OfAsync(topic, cancellationToken)) && isShown;
         }

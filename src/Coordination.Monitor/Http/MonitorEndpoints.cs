@@ -41,6 +41,7 @@ public static class MonitorEndpoints
         api.MapBackend();
         api.MapRegistry();
         api.MapLock();
+        api.MapSchedules();
         api.MapContract();
         api.MapRecord();
         api.MapFigure();

@@ -20,6 +20,7 @@ internal static class OperationsRegistration
         services.AddSingleton<LockReads>();
         services.AddSingleton<RecordReads>();
         services.AddSingleton<LockDesk>();
+        services.AddSingleton<ScheduleDesk>();
         services.AddSingleton<ContractReads>();
         services.AddSingleton<ContractDesk>();
         services.AddSingleton<AnswerClaims>();

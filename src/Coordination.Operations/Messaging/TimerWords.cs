@@ -31,6 +31,7 @@ internal static class TimerWords
             {
                 RunTimerKind.Deadline => "Run deadlines",
                 RunTimerKind.Timeout or RunTimerKind.Look => Checks,
+                RunTimerKind.Start => "Start times",
                 RunTimerKind.Retry => "Retries",
                 RunTimerKind.Question => "Questions to people",
                 _ => "Cancellation and compensation",
@@ -43,6 +44,7 @@ internal static class TimerWords
         (kind is null ? null : RunTimer.Parse(kind)) switch
         {
             RunTimerKind.Deadline => "deadline of the run",
+            RunTimerKind.Start => "start of the run",
             RunTimerKind.Window => "end of the compensation window",
             RunTimerKind.Stop => "end of the grace period for running steps to stop",
             RunTimerKind.Look => "next check on steps that have not replied",

@@ -182,6 +182,7 @@ internal static class TableRights
         "run_rejection",
         "run_rerun",
         "run_scope",
+        "schedule",
         "shared_record",
         "spend",
         "spend_alert",

@@ -50,6 +50,8 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
             && RunTree.Refusal(submission, parent, await BoundAsync(work, submission.Parent!, parent, token)) is { } problem
         )
             problems.Add(problem);
+        if (submission.StartAtUnixMs is not null && StartTime.Problem(submission, await clock.NowWithinAsync(work, token)) is { } tooFar)
+            problems.Add(tooFar);
         if (isPlanInvalid && await MayBeAnnouncedAsync(submission, cause, known, work, token))
             return ForAnnouncement;
         if (problems.Count > 0)

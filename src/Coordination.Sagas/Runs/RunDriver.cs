@@ -71,6 +71,8 @@ public sealed class RunDriver
             case SubmissionVerdict.Join(var running):
                 store.Joined(work, submission.RunId, running);
                 mail.Joined(work, cause, submission.RunId, running);
+                if (team is null && ScheduleRuns.ScheduleOf(submission) is { } schedule)
+                    work.Execute(new ScheduleTable(work.Dialect).Joined(schedule));
                 logger.RunJoined(submission.RunId, running, submission.BusinessScope!);
                 break;
             case SubmissionVerdict.Defer(var delay):

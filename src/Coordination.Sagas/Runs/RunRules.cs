@@ -33,6 +33,7 @@ public static class RunRules
         var deadline = plan.DeadlineMs is { } ms ? TimeSpan.FromMilliseconds(ms) : context.Limits.DefaultDeadline;
         if (context.Latest - context.Now is { } left && left < deadline)
             deadline = left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
+        var startAt = StartTime.Of(submission, context.Now);
         var turn = new RunTurn(
             new RunState
             {
@@ -42,7 +43,7 @@ public static class RunRules
                 Requester = submission.Requester,
                 Steps = [.. plan.Steps.Select(s => new StepState { Id = s.Id, AgentType = s.AgentType })],
                 StartedAt = context.Now,
-                DeadlineAt = context.Now + deadline,
+                DeadlineAt = startAt + deadline,
                 Locks = RunTurn.InitialLocks(plan, context),
             },
             context
@@ -53,7 +54,10 @@ public static class RunRules
         );
         turn.Reuse(rerun?.Reused ?? []);
         turn.Publish(new RunAccepted { RunId = submission.RunId, DeadlineMs = (long)deadline.TotalMilliseconds });
-        turn.Advance();
+        if (startAt > context.Now)
+            turn.WaitForStart(startAt);
+        else
+            turn.Advance();
         return turn.Decide(before: null);
     }
 

@@ -90,7 +90,7 @@ public sealed class RunSaga : SagaStateMachineInstance
     public string? Locks { get; set; }
 
     /// <summary>
-    /// Equals <see cref="Version"/> in a run with locks or reused steps. A constraint requires that, so an older host, which would ignore the locks or compensate the
+    /// Equals <see cref="Version"/> in a run with locks, reused steps or a start time. A constraint requires that, so an older host, which would ignore the locks or compensate the
     /// reused steps, cannot change such a run.
     /// </summary>
     public int? LockVersion
@@ -135,7 +135,7 @@ public sealed class RunSaga : SagaStateMachineInstance
             Plan = JsonSerializer.Serialize(state.Plan, RunJson.Default.RunPlan);
             Requester = state.Requester;
             AcceptedAt = state.StartedAt;
-            needsNewerHost = state.Steps.Any(step => step.ReusedFrom is not null);
+            needsNewerHost = state.Steps.Any(step => step.ReusedFrom is not null || step.StartsAt is not null);
         }
         DeadlineAt = state.DeadlineAt;
         StoodUntil = state.StoodUntil;

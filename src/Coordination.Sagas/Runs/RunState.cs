@@ -98,7 +98,7 @@ public sealed record RunState
     /// <summary>Set as soon as the run begins to end early.</summary>
     public RunEnding? Ending { get; init; }
 
-    /// <summary>The time up to which pauses are accounted for; null if the run was never paused.</summary>
+    /// <summary>The time up to which pauses are accounted for; null if the run was never paused and has no start time.</summary>
     internal DateTimeOffset? StoodUntil { get; init; }
 
     /// <summary>Null unless the plan has locks or the run is below a holder.</summary>
@@ -333,8 +333,11 @@ public sealed record StepState
     [JsonInclude]
     internal int? LockMisses { get; init; }
 
-    /// <summary>Whether it waits for its own locks or those of its run.</summary>
+    /// <summary>Whether it waits for its own locks or those of its run, or for the start time before it asks for them.</summary>
     internal bool IsWaitingForLocks => Wait is not null && Status is StepStatus.Pending or StepStatus.CompensationWait;
+
+    /// <summary>The run's start time, while the step waits for it.</summary>
+    internal DateTimeOffset? StartsAt => Status == StepStatus.Pending && Wait?.Reason == WaitReason.StartTime ? Wait.Until : null;
 
     internal bool IsOnFirstLockedAttempt => Locks is { GrantedAt: not null } hold && hold.FirstAttempt == Attempt;
 

@@ -37,6 +37,9 @@ public enum RunTimerKind
 
     /// <summary>Never stored: a release, an operator or the sweep fires it to make the run check its locks.</summary>
     Lock,
+
+    /// <summary>The run's start time.</summary>
+    Start,
 }
 
 /// <summary>Names one timer of one run.</summary>
@@ -87,6 +90,8 @@ public static class RunTimers
         // An ended step keeps its poll time, so a fast run stores this timer once instead of once per step.
         if (state.Steps.Min(step => step.LookBy) is { } poll)
             timers[new(RunTimerKind.Look)] = poll;
+        if (state.Steps.Min(step => step.StartsAt) is { } start)
+            timers[new(RunTimerKind.Start)] = start;
         if (state.Locks?.Hold?.EndsAt is { } runLimit)
             timers[new(RunTimerKind.Hold)] = runLimit;
         foreach (var step in state.Steps)

@@ -134,6 +134,9 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             case RunTimerKind.Deadline:
                 DeadlinePassed();
                 break;
+            case RunTimerKind.Start:
+                StartTimeReached();
+                break;
             case RunTimerKind.Window:
                 WindowEnded();
                 break;

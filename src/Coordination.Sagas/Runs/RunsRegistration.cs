@@ -3,6 +3,7 @@ using Coordination.Sagas.Claims;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Schedules;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -72,6 +73,8 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<SpendKeeper>());
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<LockSweep>(services, settings.KeepEnded));
         builder.Services.AddHostedService(services => services.GetRequiredService<LockSweep>());
+        builder.Services.AddScheduleStore().AddSingleton<ScheduleSweep>();
+        builder.Services.AddHostedService(services => services.GetRequiredService<ScheduleSweep>());
         builder.Services.AddSingleton<RunRetention>();
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 

@@ -32,7 +32,10 @@ internal sealed record StepAt
     {
         get =>
             Status is StepWords.Dispatched or StepWords.Compensating
-            || (Status is StepWords.Pending or StepWords.CompensationWait && field?.Reason == Contracts.V1.WaitReason.Lock)
+            || (
+                Status is StepWords.Pending or StepWords.CompensationWait
+                && field?.Reason is Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime
+            )
                 ? field
                 : null;
         init;

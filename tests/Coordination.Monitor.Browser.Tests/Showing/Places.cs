@@ -49,6 +49,7 @@ internal static class Places
         new("users", _ => "/registry/users?kind=agent&name=coder", "Users of", "Uses since"),
         new("locks", _ => "/locks", "Locks", "Nothing holds or waits for a lock"),
         new("records", _ => "/records", "Shared records", "No shared record exists yet"),
+        new("schedules", _ => "/schedules", "Schedules", "No schedule exists yet"),
         new("spend", _ => "/spend", "Spend", "critic"),
         new("flow", _ => "/flow", "Queues", "Outbox"),
         new("operations", _ => "/operations", "Operations", "superseded by the new import"),

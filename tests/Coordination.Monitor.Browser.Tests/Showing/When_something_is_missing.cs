@@ -24,6 +24,7 @@ public sealed partial class When_something_is_missing(Chromium chromium, World w
         "/registry",
         "/locks",
         "/records",
+        "/schedules",
         "/spend",
         "/flow",
         "/operations",

@@ -9,11 +9,11 @@ internal sealed class RunScript
 {
     private readonly RunLimits limits;
 
-    public RunScript(RunPlan plan, RunLimits? limits = null, double jitter = 0.5)
+    public RunScript(RunPlan plan, RunLimits? limits = null, double jitter = 0.5, DateTimeOffset? startAt = null)
     {
         this.limits = limits ?? new RunLimits();
         Jitter = jitter;
-        Submission = plan.Submit();
+        Submission = plan.Submit() with { StartAtUnixMs = startAt?.ToUnixTimeMilliseconds() };
         State = null!;
         Apply(RunRules.Start(Submission, Context));
     }

@@ -483,7 +483,7 @@ const gets = [
   [/^\/agents\/([^/]+)\/left$/, (_, type) => leftSteps(type)],
   [/^\/figures$/, figures],
   [/^\/figures\/agents$/, agentFigures],
-  [/^\/(locks|records)$/, () => page([])],
+  [/^\/(locks|records|schedules)$/, () => page([])],
   [/^\/backends$/, () => page(backends())],
   [/^\/registry$/, registry],
   [/^\/registry\/users$/, users],

@@ -54,7 +54,7 @@ internal static class RunStory
         var step = waiting[0];
         var what = step.Status switch
         {
-            _ when WaitKinds.IsLock(step.Status, step.Wait?.Reason) =>
+            _ when WaitKinds.IsHeldBack(step.Status, step.Wait?.Reason) =>
                 $"{(step.Status == StepWords.Pending ? "" : "the compensation of ")}'{step.StepId}' waits for {step.WaitingOn}",
             StepWords.Dispatched
             or StepWords.Compensating when rows?.FirstOrDefault(row => row.StepId == step.StepId) is { WaitReason: not null } row =>

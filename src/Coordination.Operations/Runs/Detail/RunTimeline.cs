@@ -187,7 +187,16 @@ internal static class RunTimeline
                     bars[^1] = bars[^1] with { Reason = reason, Undo = status == StepWords.CompensationWait, Attempt = null };
                     break;
                 case HistoryEvents.StepResumed
-                    when bars is [.., { Kind: "suspended", To: null, Attempt: null, Reason: Contracts.V1.WaitReason.Lock }]:
+                    when bars
+                        is [
+                            ..,
+                            {
+                                Kind: "suspended",
+                                To: null,
+                                Attempt: null,
+                                Reason: Contracts.V1.WaitReason.Lock or Contracts.V1.WaitReason.StartTime
+                            },
+                        ]:
                     Close(entry, "done");
                     break;
                 case HistoryEvents.StepSuspended:

@@ -17,7 +17,7 @@ internal sealed record StuckFacts
     /// <summary>The run waits until runs that it has called are undone, and will look after them.</summary>
     public bool WaitsForCalled { get; init; }
 
-    /// <summary>A step waits for locks. It needs no timer, because every hold has a time limit and its release wakes the run.</summary>
+    /// <summary>A step waits for the run's start time or for locks. It needs no timer of its own, because every hold has a time limit and its release wakes the run.</summary>
     public bool WaitsForLocks { get; init; }
 
     /// <summary>Messages of the run that have not left yet, timers excepted.</summary>

@@ -206,7 +206,7 @@ internal sealed class StuckReads(IQueries queries)
         return none;
     }
 
-    private static bool WaitsForLocks(SourceStep step) => WaitKinds.IsLock(step.Status, step.Wait?.Reason);
+    private static bool WaitsForLocks(SourceStep step) => WaitKinds.IsHeldBack(step.Status, step.Wait?.Reason);
 
     private static string Agent(Row step) => StepWords.IsUndone(step.Status) ? step.UndoneBy ?? step.AgentType : step.AgentType;
 

@@ -32,8 +32,12 @@ internal static class WaitKinds
     public static bool IsLock(string status, string? reason) =>
         status is StepWords.Pending or StepWords.CompensationWait && reason == WaitReason.Lock;
 
-    /// <summary>Whether a step is under way, or would be if it had its locks.</summary>
-    public static bool IsActive(string status, string? reason) => StepWords.IsUnderWay(status) || IsLock(status, reason);
+    /// <summary>Whether a step is ready, and waits for locks or for its run's start time.</summary>
+    public static bool IsHeldBack(string status, string? reason) =>
+        IsLock(status, reason) || (status == StepWords.Pending && reason == WaitReason.StartTime);
+
+    /// <summary>Whether a step is under way, or would be if it were not held back.</summary>
+    public static bool IsActive(string status, string? reason) => StepWords.IsUnderWay(status) || IsHeldBack(status, reason);
 
     /// <summary>The reason in <c>coord_v1_waits</c> of a step that is due and has no worker yet.</summary>
     public const string Queued = "queued";
@@ -43,7 +47,7 @@ internal static class WaitKinds
         status switch
         {
             StepWords.Dispatched or StepWords.Compensating when reason is not (null or Queued) => reason,
-            _ when IsLock(status, reason) => WaitReason.Lock,
+            _ when IsHeldBack(status, reason) => reason,
             StepWords.Pending => EarlierSteps,
             StepWords.Dispatched => Worker,
             StepWords.RetryWait => Retry,

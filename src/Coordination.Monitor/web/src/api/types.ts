@@ -110,7 +110,7 @@ export type WaitKind = 'worker' | 'person' | 'ballot' | 'retry' | 'undo' | 'earl
  * A newer server may send other reasons.
  */
 export type SuspensionReason =
-  'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock' | 'message'
+  'backoff' | 'child-runs' | 'paused' | 'no-compatible-worker' | 'sleep' | 'budget' | 'backend' | 'lock' | 'message' | 'start-time'
 
 // GET /decisions   what waits for a person's word, the most urgent first
 export interface OpenDecisions {
@@ -1319,6 +1319,32 @@ export interface UsageReport {
   uses: number
   rows: UsageRow[]
   isTruncated: boolean
+}
+
+export interface ScheduleRunView {
+  runId: Guid
+  scheduledAt: Time
+  /** A run's status, or `pending`, `rejected`, `dead-letter` or `unknown`. */ status: string
+  reason: string | null
+  detail: string | null
+}
+export interface ScheduleView {
+  tenant: string
+  name: string
+  planName: string
+  cron: string
+  zone: string
+  overlap: string
+  paused: boolean
+  /** With the offset of the schedule's zone. */ nextTimes: Time[]
+  lastRun: ScheduleRunView | null
+  skipped: number
+  missed: number
+  error: string | null
+}
+export interface SchedulePage {
+  rows: ScheduleView[]
+  next: string | null
 }
 
 /** One name of a request for locks. */

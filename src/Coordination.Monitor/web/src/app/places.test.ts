@@ -11,6 +11,6 @@ describe('the pages', () => {
     expect(hrefs(undefined)).toEqual(hrefs(me(null)))
   })
   it('are those with work of a tenant for whoever is kept to it', () => {
-    expect(hrefs(me(['red']))).toEqual(['/decisions', '/runs', '/consensus', '/effects', '/locks', '/records', '/settings'])
+    expect(hrefs(me(['red']))).toEqual(['/decisions', '/runs', '/consensus', '/effects', '/schedules', '/locks', '/records', '/settings'])
   })
 })

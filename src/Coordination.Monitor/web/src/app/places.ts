@@ -44,6 +44,7 @@ const entries: readonly Entry[] = [
       { href: '/runs', name: 'Runs', icon: 'list', key: 'r', byTenant: true },
       { href: '/consensus', name: 'Ballots', icon: 'vote', key: 'c', also: 'consensus', byTenant: true },
       { href: '/effects', name: 'Effects', icon: 'bolt', key: 'e', byTenant: true },
+      { href: '/schedules', name: 'Schedules', icon: 'clock', key: 'h', also: 'cron recurring', byTenant: true },
     ],
   },
   {

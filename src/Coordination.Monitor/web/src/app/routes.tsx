@@ -27,6 +27,7 @@ export const routes: readonly (readonly [pattern: string, page: PageComponent])[
   ['/notices', page(decisions, 'NoticesPage')],
   ['/effects', page(() => import('../effects/EffectsPage'), 'EffectsPage')],
   ['/timers', page(() => import('../timers/TimersPage'), 'TimersPage')],
+  ['/schedules', page(() => import('../schedules/SchedulesPage'), 'SchedulesPage')],
   ['/dead-letters', page(letters, 'GroupsPage')],
   ['/dead-letters/m/:id', page(letters, 'LetterPage')],
   ['/dead-letters/:group', page(letters, 'GroupPage')],

@@ -51,7 +51,7 @@ export const useFilter = (): string => {
   const [params] = useParams()
   return queryString({ prefix: params.get('prefix'), tenant: params.get('tenant') })
 }
-export const Filter = () => {
+export const Filter = ({ example = 'account/' }: { example?: string }) => {
   const [params, set] = useParams()
   const field = (label: string, name: string, placeholder: string) => (
     <label className="row">
@@ -68,7 +68,7 @@ export const Filter = () => {
   )
   return (
     <div className="row" style={{ flexWrap: 'wrap' }}>
-      {field('Prefix', 'prefix', 'account/')}
+      {field('Prefix', 'prefix', example)}
       {field('Tenant', 'tenant', 'All tenants')}
     </div>
   )

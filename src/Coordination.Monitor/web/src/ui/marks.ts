@@ -33,12 +33,14 @@ export const suspensionMarks: Record<SuspensionReason, Mark> = {
   backend: { tone: 'warn', icon: 'hourglass', word: 'Waiting for a backend' },
   lock: { tone: 'warn', icon: 'lock', word: 'Waiting for a lock' },
   message: { tone: 'idle', icon: 'clock', word: 'Waiting for a message' },
+  'start-time': { tone: 'idle', icon: 'clock', word: 'Scheduled' },
 }
 export const suspendedMark: Mark = { tone: 'idle', icon: 'pause', word: 'Suspended' }
 /** A kind of wait that this page does not know is a suspension, too. */
 export const isSuspension = (kind: string | null | undefined): kind is SuspensionReason => !!kind && !Object.hasOwn(waitMarks, kind)
 /** Whether the wait has an end of its own. For other suspensions `waitEndsAt` is only the run's deadline. */
-export const isTimed = (kind: WaitKind | null): boolean => !isSuspension(kind) || kind === 'sleep' || kind === 'backoff'
+export const isTimed = (kind: WaitKind | null): boolean =>
+  !isSuspension(kind) || kind === 'sleep' || kind === 'backoff' || kind === 'start-time'
 export const suspensionMark = (reason?: SuspensionReason | null): Mark =>
   reason && Object.hasOwn(suspensionMarks, reason) ? suspensionMarks[reason] : suspendedMark
 export const waitMark = (kind: WaitKind): Mark => (isSuspension(kind) ? suspensionMark(kind) : waitMarks[kind])
