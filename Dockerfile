@@ -23,6 +23,7 @@ COPY src/Coordination.Sagas/*.csproj src/Coordination.Sagas/packages.lock.json s
 COPY src/Coordination.Workers/*.csproj src/Coordination.Workers/packages.lock.json src/Coordination.Workers/
 COPY src/Coordination.Mcp/*.csproj src/Coordination.Mcp/packages.lock.json src/Coordination.Mcp/
 COPY src/Coordination.Operations/*.csproj src/Coordination.Operations/packages.lock.json src/Coordination.Operations/
+COPY src/Coordination.AspNetCore/*.csproj src/Coordination.AspNetCore/packages.lock.json src/Coordination.AspNetCore/
 COPY src/Coordination.Monitor/*.csproj src/Coordination.Monitor/*.targets src/Coordination.Monitor/packages.lock.json src/Coordination.Monitor/
 COPY src/Coordination.Mcp.Server/*.csproj src/Coordination.Mcp.Server/packages.lock.json src/Coordination.Mcp.Server/
 COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/

@@ -20,6 +20,7 @@ if (args.Contains("--help"))
           bench/journal.sh [--rounds N]     interleaved rounds, 1 to 20; 5 where nothing is said
           bench/journal.sh --budgets        only what a budget adds to a model call; under a minute
           bench/journal.sh --turns          only how long a small tenant waits behind a large one; about a minute
+          bench/journal.sh --streams        only how long streamed text takes from the provider to a reader; about a minute
           bench/journal.sh --telemetry      only what telemetry costs, and a dead collector; under three minutes
                            [--libraries]    with the telemetry of MassTransit and Npgsql, too
 
@@ -32,6 +33,17 @@ if (args.Contains("--help"))
 if (args is ["--budgets"])
 {
     await BudgetLatency.RunAsync();
+    return 0;
+}
+
+if (args is ["--streams"])
+{
+    return await StreamLatency.RunAsync();
+}
+
+if (args is [StreamProcess.Switch, var role])
+{
+    await StreamProcess.ServeAsync(role);
     return 0;
 }
 
@@ -54,7 +66,9 @@ var rounds =
     : 0;
 if (rounds == 0)
 {
-    await Console.Error.WriteLineAsync("Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns | --telemetry [--libraries]]");
+    await Console.Error.WriteLineAsync(
+        "Usage: bench/journal.sh [--rounds 1..20 | --budgets | --turns | --streams | --telemetry [--libraries]]"
+    );
     return 2;
 }
 

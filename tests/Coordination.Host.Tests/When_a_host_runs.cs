@@ -246,6 +246,7 @@ public sealed class When_a_host_runs : IAsyncLifetime
     [Theory]
     [InlineData("runs show 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
     [InlineData("runs watch 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
+    [InlineData("runs watch 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 --feed")]
     [InlineData("runs cancel 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
     [InlineData("runs answer 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 a q true")]
     [InlineData("effects resolve 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 K7QX happened")]

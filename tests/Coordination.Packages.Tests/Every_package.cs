@@ -8,6 +8,7 @@ public sealed class Every_package(Feed feed)
     private static readonly string[] Libraries =
     [
         "Coordination.AgentFramework",
+        "Coordination.AspNetCore",
         "Coordination.Client",
         "Coordination.Contracts",
         "Coordination.Mcp",

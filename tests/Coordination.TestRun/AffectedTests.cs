@@ -10,6 +10,7 @@ internal static class AffectedTests
     private static readonly Dictionary<string, string[]> Programs = new(StringComparer.OrdinalIgnoreCase)
     {
         ["AgentFramework"] = ["Models"],
+        ["AspNetCore"] = ["Monitor"],
         ["Client"] = ["Workers", "Sagas"],
         ["Operations"] = ["Monitor"],
         ["Persistence"] = ["Persistence", "Simulation"],

@@ -16,6 +16,8 @@ internal sealed class Output
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    private static readonly JsonSerializerOptions OneLine = new(JsonOptions) { WriteIndented = false };
+
     private readonly Terminal terminal;
 
     public Output(Terminal terminal, bool json)
@@ -38,6 +40,9 @@ internal sealed class Output
 
     public bool Json { get; }
 
+    /// <summary>The command prints JSON Lines, so a failure must be one line too.</summary>
+    public bool IsJsonLines { get; set; }
+
     public bool IsInteractive => terminal.IsInteractive && !Json;
 
     public IAnsiConsole Console { get; }
@@ -58,6 +63,8 @@ internal sealed class Output
             terminal.Out.WriteLine(Harmless.Of(text));
     }
 
+    public void JsonLine(string json) => terminal.Out.WriteLine(json);
+
     /// <summary>A line about what is going on, on standard error, so that standard output keeps the result alone.</summary>
     public void Note(string text) => terminal.Error.WriteLine(Harmless.Of(text));
 
@@ -75,7 +82,7 @@ internal sealed class Output
                     details = failure.Details,
                 },
             };
-            terminal.Out.WriteLine(JsonSerializer.Serialize(error, JsonOptions));
+            terminal.Out.WriteLine(JsonSerializer.Serialize(error, IsJsonLines ? OneLine : JsonOptions));
         }
     }
 

@@ -14,23 +14,44 @@ internal static class WatchCommand
     public static Command Build(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("watch", "Follow a run until it ends: a live table on a terminal, otherwise one line per event.")
+        var feed = new Option<bool>("--feed")
+        {
+            Description = "Print the live feed of the run and its descendants; with --json, one event per line.",
+        };
+        var after = new Option<string>("--after")
+        {
+            Description = "Continue the feed after this cursor. Implies --feed.",
+            HelpName = "CURSOR",
+        };
+        var command = new Command(
+            "watch",
+            "Follow a run and its published text until it ends: a live table on a terminal, otherwise one line per event."
+        )
         {
             id,
+            feed,
+            after,
         }.WithExamples(
             "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
-            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints only the final state)"
+            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints only the final state)",
+            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --feed --json"
         );
         Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
+                var cursor = invocation.Arguments.GetValue(after);
+                var isFeed = cursor is not null || invocation.Arguments.GetValue(feed);
+                invocation.Output.IsJsonLines = isFeed;
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var run = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                if (isFeed)
+                    return await WatchedFeed.PrintAsync(office, run, cursor, invocation.Output, cancellationToken);
+                await using var text = await WatchedText.OpenAsync(office, run, invocation.Output, cancellationToken);
                 var end = invocation.Output.IsInteractive
-                    ? await LiveAsync(office, run, invocation.Output, cancellationToken)
-                    : await LinesAsync(office, run, invocation.Output, cancellationToken);
+                    ? await LiveAsync(office, run, text, invocation.Output, cancellationToken)
+                    : await LinesAsync(office, run, text, invocation.Output, cancellationToken);
                 invocation.Output.Show(
                     end,
                     _ => invocation.Output.Line(end.Run.Reason is null ? end.Run.Status : $"{end.Run.Status}: {end.Run.Reason}")
@@ -41,7 +62,13 @@ internal static class WatchCommand
         return command;
     }
 
-    private static async Task<RunDetails> LinesAsync(Office office, Guid runId, Output output, CancellationToken cancellationToken)
+    private static async Task<RunDetails> LinesAsync(
+        Office office,
+        Guid runId,
+        WatchedText text,
+        Output output,
+        CancellationToken cancellationToken
+    )
     {
         var views = new RunViews(office.Database);
         var last = 0L;
@@ -52,6 +79,8 @@ internal static class WatchCommand
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
+            if (RunStatus.IsTerminal(details.Run.Status))
+                await text.FinishAsync();
             // Read after the state: an entry of the last transition is never missed.
             IReadOnlyList<HistoryRow> news;
             do
@@ -76,11 +105,17 @@ internal static class WatchCommand
             if (RunStatus.IsTerminal(details.Run.Status))
                 return details;
             await holds.CheckAsync(cancellationToken);
-            await Task.Delay(Pause, TimeProvider.System, cancellationToken);
+            await text.PauseAsync(Pause, cancellationToken);
         }
     }
 
-    private static async Task<RunDetails> LiveAsync(Office office, Guid runId, Output output, CancellationToken cancellationToken)
+    private static async Task<RunDetails> LiveAsync(
+        Office office,
+        Guid runId,
+        WatchedText text,
+        Output output,
+        CancellationToken cancellationToken
+    )
     {
         var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
         await output
@@ -95,10 +130,11 @@ internal static class WatchCommand
                     live.UpdateTarget(table);
                     live.Refresh();
                     if (RunStatus.IsTerminal(details.Run.Status))
-                        return;
-                    await Task.Delay(Pause, TimeProvider.System, cancellationToken);
+                        break;
+                    await text.PauseAsync(Pause, cancellationToken);
                     details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
                 }
+                await text.FinishAsync();
             });
         return details;
     }

@@ -81,6 +81,8 @@ internal sealed class Office : IAsyncDisposable
     public RunExporter Exporter => services.GetRequiredService<RunExporter>();
     public TranscriptReads Transcripts => services.GetRequiredService<TranscriptReads>();
 
+    public IAuditTrail AuditTrail => services.GetRequiredService<IAuditTrail>();
+
     public AuditReads Audit => services.GetRequiredService<AuditReads>();
 
     public IDeadLetters DeadLetters => services.GetRequiredService<IDeadLetters>();

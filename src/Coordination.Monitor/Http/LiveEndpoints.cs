@@ -17,6 +17,14 @@ internal static class LiveEndpoints
     public static void MapLive(this RouteGroupBuilder api) =>
         api.MapGet("/events", ListenAsync).ExcludeFromDescription().StaysWithinTenants();
 
+    public static Refusal TooManyListeners(MonitorOptions options) =>
+        Refusal.Of(
+            HttpStatusCode.ServiceUnavailable,
+            "TOO_MANY_LISTENERS",
+            "Too many live connections",
+            $"The limit is {options.LiveConnections} (MonitorOptions.LiveConnections), and one user may hold a fifth of them. The page works without live updates if you reload it."
+        );
+
     private static async Task<IResult> ListenAsync(
         string? topics,
         string? after,
@@ -36,16 +44,7 @@ internal static class LiveEndpoints
             Admission.Of(context).Tenants
         );
         if (listener is null)
-        {
-            return new RefusalAnswer(
-                Refusal.Of(
-                    HttpStatusCode.ServiceUnavailable,
-                    "TOO_MANY_LISTENERS",
-                    "Too many live connections",
-                    $"The limit is {options.LiveConnections} (MonitorOptions.LiveConnections), and one user may hold a fifth of them. The page works without live updates if you reload it."
-                )
-            );
-        }
+            return new RefusalAnswer(TooManyListeners(options));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         var response = context.Response;
         response.ContentType = "text/event-stream";

@@ -153,6 +153,7 @@ internal static class RunEndpoints
             }
         );
         run.MapTranscript();
+        run.MapFeed();
         run.MapGet("/steps/{step}/contents", ContentsAsync).Requires(MonitorRole.PayloadReader);
         run.MapGet("/export", ExportAsync);
         run.MapGet(

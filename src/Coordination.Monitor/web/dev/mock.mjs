@@ -578,6 +578,13 @@ const api = async (req, res, url, path) => {
         missingRole: mode.fail.status === 403 ? 'viewer' : null,
       },
     )
+  if (path.endsWith('/feed')) {
+    const about = { runId: path.split('/')[2], stepId: 'draft', name: 'text' }
+    res.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
+    const writing = setInterval(() => res.write(`data: ${JSON.stringify({ ...about, cursor: '1', kind: 'text', text: 'word ' })}\n\n`), 100)
+    req.on('close', () => clearInterval(writing))
+    return
+  }
   if (path === '/events') {
     res.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
     res.write('retry: 1000\n\n')

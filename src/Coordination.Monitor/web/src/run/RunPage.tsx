@@ -32,6 +32,7 @@ import { asOf, RunValue, useRun } from './context'
 import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
 import { HeldBy } from './HeldBy'
+import { LiveTextTab } from './LiveTextTab'
 import { LockWaits } from './LockWaits'
 import { Marks } from './Marks'
 import { MessagesTab } from './MessagesTab'
@@ -67,7 +68,13 @@ const tabs: readonly { name: string; views: readonly [RunView, ...RunView[]] }[]
     name: 'Trace',
     views: [timeline, { key: 'graph', name: 'Graph', Content: GraphTab }, { key: 'waits', name: 'Waits', Content: WaitsTab }],
   },
-  { name: 'Conversation', views: [{ key: 'conversation', name: 'Conversation', Content: ConversationTab }] },
+  {
+    name: 'Conversation',
+    views: [
+      { key: 'conversation', name: 'Transcript', Content: ConversationTab },
+      { key: 'text', name: 'Live text', Content: LiveTextTab },
+    ],
+  },
   {
     name: 'Effects',
     views: [

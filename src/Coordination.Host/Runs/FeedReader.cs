@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using Coordination.Host.Serving;
+using Coordination.Monitor;
+using Coordination.Workers;
+using RunEvent = Coordination.Workers.RunEvent;
+
+namespace Coordination.Host.Runs;
+
+/// <summary>Reads a run's feed in slices of time, between which a command prints other things. The first text is audited.</summary>
+internal sealed class FeedReader(Office office, Guid runId, string? after, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+    private IAsyncEnumerator<RunEvent>? events;
+    private Task<bool> next = Task.FromResult(false);
+    private bool isAudited;
+
+    /// <summary>The last event that was handled.</summary>
+    public RunEvent? Last { get; private set; }
+
+    /// <summary>Handles events for this long, or until the feed ends.</summary>
+    /// <returns>Whether more may follow.</returns>
+    public async Task<bool> ReadAsync(TimeSpan time, Action<RunEvent> handle)
+    {
+        if (events is null)
+        {
+            events = office.Runs.WatchAsync(runId, after, reading.Token).GetAsyncEnumerator(reading.Token);
+            next = events.MoveNextAsync().AsTask();
+        }
+
+        var started = Stopwatch.GetTimestamp();
+        for (var left = time; left > TimeSpan.Zero; left = time - Stopwatch.GetElapsedTime(started))
+        {
+            await ((Task)next).WaitAsync(left, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (!next.IsCompleted)
+                break;
+            if (!await next)
+                return false;
+            if (!isAudited && events.Current is { Kind: RunEventKind.Text or RunEventKind.Replaced })
+            {
+                var viewer = Viewer.AtCommandLine(Environment.UserName);
+                await office.AuditTrail.WriteAsync(
+                    new(viewer, "payload.read", $"live text of run {runId}", runId, "done"),
+                    cancellationToken
+                );
+                isAudited = true;
+            }
+            handle(events.Current);
+            Last = events.Current;
+            next = events.MoveNextAsync().AsTask();
+        }
+        return true;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await reading.CancelAsync();
+        await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (events is not null)
+            await events.DisposeAsync();
+        reading.Dispose();
+    }
+}

@@ -1,0 +1,67 @@
+using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
+using Npgsql;
+
+namespace Coordination.Host.Runs;
+
+/// <summary>Prints published text while <c>runs watch</c> waits for its next look at the run.</summary>
+internal sealed class WatchedText : IAsyncDisposable
+{
+    private static readonly TimeSpan RestWithin = TimeSpan.FromSeconds(30);
+
+    private readonly Output output;
+    private readonly FeedReader feed;
+    private readonly FeedPrinter printer;
+    private bool isOpen;
+
+    private WatchedText(Office office, Guid runId, Output output, bool isOpen, CancellationToken cancellationToken)
+    {
+        (this.output, this.isOpen) = (output, isOpen);
+        feed = new FeedReader(office, runId, after: null, cancellationToken);
+        // Only the console can print above a live table.
+        printer = new FeedPrinter(
+            runId,
+            output.IsInteractive ? line => output.Console.Write(new Spectre.Console.Text(Harmless.Of(line) + "\n")) : output.Line,
+            textOnly: true
+        );
+    }
+
+    public static async Task<WatchedText> OpenAsync(Office office, Guid runId, Output output, CancellationToken cancellationToken)
+    {
+        var joined = (await new RunViews(office.Database).FindAsync(runId, cancellationToken))?.JoinedRunId;
+        // Reading a feed writes to the database, so it would wait for a standby to be promoted.
+        await using var readOnly = office.Database.CreateCommand("show transaction_read_only");
+        var showsText = !output.Json && await readOnly.ExecuteScalarAsync(cancellationToken) is "off";
+        return new WatchedText(office, joined ?? runId, output, showsText, cancellationToken);
+    }
+
+    public async Task PauseAsync(TimeSpan pause, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(ReadAsync(pause), Task.Delay(pause, TimeProvider.System, cancellationToken));
+        printer.FlushIdle();
+    }
+
+    /// <summary>Prints what is left after the run has ended.</summary>
+    public async Task FinishAsync()
+    {
+        await ReadAsync(RestWithin);
+        printer.FlushAll();
+        if (isOpen)
+            output.Note("More text may follow. `runs watch --feed` prints all of it.");
+    }
+
+    public ValueTask DisposeAsync() => feed.DisposeAsync();
+
+    private async Task ReadAsync(TimeSpan time)
+    {
+        try
+        {
+            isOpen = isOpen && await feed.ReadAsync(time, printer.Add);
+        }
+        catch (PostgresException denied) when (denied.SqlState is PostgresErrorCodes.InsufficientPrivilege)
+        {
+            isOpen = false;
+            output.Note("Published text is not shown: this login cannot read it, or cannot write the audit log.");
+        }
+    }
+}
