@@ -46,14 +46,14 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         var session = input.Session is { ValueKind: JsonValueKind.Object } stored
             ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
             : await agent.CreateSessionAsync(cancellationToken);
-        var response = await agent.RunAsync(input.Prompt, session, cancellationToken: cancellationToken);
+        var response = await RunAsync(new ChatMessage(ChatRole.User, input.Prompt));
         while (RequestsIn(response) is { Count: > 0 } requests)
         {
             var decisions = new ChatMessage(
                 ChatRole.User,
                 [.. requests.Select(request => request.CreateResponse(IsApproved(request, context)))]
             );
-            response = await agent.RunAsync(decisions, session, cancellationToken: cancellationToken);
+            response = await RunAsync(decisions);
         }
 
         return new AIAgentReply
@@ -61,6 +61,23 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
             Text = response.Text,
             Session = await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken),
         };
+
+        async Task<AgentResponse> RunAsync(ChatMessage message)
+        {
+            if (factory.PublishAs is not { } name)
+            {
+                return await agent.RunAsync(message, session, cancellationToken: cancellationToken);
+            }
+
+            List<AgentResponseUpdate> updates = [];
+            await foreach (var update in agent.RunStreamingAsync(message, session, cancellationToken: cancellationToken))
+            {
+                context.Publish(update.Text, name);
+                updates.Add(update);
+            }
+
+            return updates.ToAgentResponse();
+        }
     }
 
     private static List<ToolApprovalRequestContent> RequestsIn(AgentResponse response) =>

@@ -11,4 +11,7 @@ public interface IAIAgentFactory
     /// without asking a model or calling a tool a second time. Called anew for every attempt.
     /// </summary>
     AIAgent Create(AgentContext context);
+
+    /// <summary>If set, the agent streams its answer and publishes the text under this name in the run's live feed.</summary>
+    string? PublishAs => null;
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Coordination.EndToEnd.Tests;
 
-/// <summary>The ticket sample as a process of its own, which may be killed. Its output is kept; disposing ends it.</summary>
+/// <summary>A sample as a process of its own, which may be killed. Its output is kept; disposing ends it.</summary>
 internal sealed class SampleProcess : IDisposable
 {
     private readonly Process process;
@@ -12,12 +12,13 @@ internal sealed class SampleProcess : IDisposable
     private readonly int id;
     private readonly StringBuilder output = new();
 
-    private SampleProcess(string name, IEnumerable<string> arguments)
+    private SampleProcess(string program, string? folder, string name, IEnumerable<string> arguments)
     {
         this.name = name;
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "TicketTriage.dll"), .. arguments])
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, $"{program}.dll"), .. arguments])
         {
             UseShellExecute = false,
+            WorkingDirectory = folder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
@@ -32,7 +33,9 @@ internal sealed class SampleProcess : IDisposable
         process.BeginErrorReadLine();
     }
 
-    public static SampleProcess Start(string name, params string[] arguments) => new(name, arguments);
+    public static SampleProcess Start(string name, params string[] arguments) => new("TicketTriage", null, name, arguments);
+
+    public static SampleProcess StartResearch(string folder, params string[] arguments) => new("Research", folder, "research", arguments);
 
     public bool HasEnded => process.HasExited;
 

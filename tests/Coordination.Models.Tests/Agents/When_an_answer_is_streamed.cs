@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
+using Coordination.AgentFramework;
 using Coordination.Contracts;
 using Coordination.Models.Tests.Backends;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
+using Microsoft.Agents.AI;
 using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Models.Tests.Agents;
 
@@ -270,6 +272,30 @@ public sealed class When_an_answer_is_streamed
         var replay = (await context.NextAttemptAsync()).Model(endless);
 
         (await Should.ThrowAsync<EffectFailure>(TextAsync(replay))).Detail.ShouldBe("The answer exceeds 8 MB.");
+    }
+
+    [Fact]
+    public async Task A_hosted_agent_publishes_its_text_once_although_an_approval_replays_it()
+    {
+        await using var provider = ScriptedProvider.Start(request =>
+            request.AssistantTurns == 0 ? Reply.Of(new TextItem("One moment. "), new ToolCallItem("pay")) : Reply.Text("It is paid."));
+        await using var worker = await Embedded.StartAsync(services => services.AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAIAgent<Publishing>("support"));
+        var run = await worker.Runs.SubmitAsync(Plan.Named("support").Step("step", "support", new { prompt = "Pay." }));
+
+        await worker.AnswerAsync(run, true);
+
+        (await worker.OutputAsync(run)).ShouldBe("It is paid.");
+        var published = await worker.Runs.WatchAsync(run, cancellationToken: Token).Where(change => change.Name == "answer").ToListAsync(Token);
+        string.Concat(published.Select(change => change.Text)).ShouldBe("One moment. It is paid.");
+        provider.Requests.Count.ShouldBe(2);
+    }
+
+    private sealed class Publishing(IChatClient model) : IAIAgentFactory
+    {
+        public string PublishAs => "answer";
+
+        public AIAgent Create(AgentContext context) =>
+            new ChatClientAgent(context.Model(model), tools: [new ApprovalRequiredAIFunction(context.Tool(AIFunctionFactory.Create(() => "paid", "pay"), new EffectTool("pay", EffectClass.Keyed)))]);
     }
 
     private static Reply Breaking(string text, StreamFault fault, Task begun) =>
