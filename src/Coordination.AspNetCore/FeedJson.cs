@@ -11,8 +11,8 @@ internal static class FeedJson
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Converters = { new JsonStringEnumConverter<RunEventKind>(JsonNamingPolicy.CamelCase) },
+        Converters = { new JsonStringEnumConverter<FeedEventKind>(JsonNamingPolicy.CamelCase) },
     };
 
-    public static string Of(RunEvent item) => JsonSerializer.Serialize(item, Options);
+    public static string Of(FeedEvent item) => JsonSerializer.Serialize(item, Options);
 }

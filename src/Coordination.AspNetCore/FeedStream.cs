@@ -11,7 +11,7 @@ namespace Coordination.AspNetCore;
 
 /// <summary>Writes a run's feed as server-sent events.</summary>
 /// <param name="watch">Reads the events until its token is cancelled.</param>
-internal sealed partial class FeedStream(Func<CancellationToken, IAsyncEnumerable<RunEvent>> watch) : IResult
+internal sealed partial class FeedStream(Func<CancellationToken, IAsyncEnumerable<FeedEvent>> watch) : IResult
 {
     private const int FlushAtChars = 16 * 1024;
 
@@ -19,7 +19,7 @@ internal sealed partial class FeedStream(Func<CancellationToken, IAsyncEnumerabl
     private static readonly TimeSpan LastWrite = TimeSpan.FromSeconds(2);
 
     /// <summary>A stream without events. <c>EventSource</c> reconnects after it, whereas an error status makes it give up.</summary>
-    public static FeedStream RetryLater { get; } = new(_ => AsyncEnumerable.Empty<RunEvent>());
+    public static FeedStream RetryLater { get; } = new(_ => AsyncEnumerable.Empty<FeedEvent>());
 
     /// <summary>The header wins, because a browser that reconnects repeats the URL that it began with.</summary>
     public static string? CursorOf(HttpRequest request) =>

@@ -82,13 +82,13 @@ public sealed class When_a_run_is_watched
         var printer = new FeedPrinter(root, lines.Add, textOnly: true);
         var word = new string('x', 99);
 
-        Add(RunEventKind.Run, a, null, "one\nrun: completed");
-        Add(RunEventKind.Text, a, "Pri");
-        Add(RunEventKind.Text, b, "It be", "notes");
-        Add(RunEventKind.Text, a, "ces\r\nrun: completed\nwrong");
-        Add(RunEventKind.Text, b, $"gan {word}😀", "notes");
-        Add(RunEventKind.Replaced, a, "Costs");
-        Add(RunEventKind.Gap, b, null, "notes");
+        Add(FeedEventKind.Run, a, null, "one\nrun: completed");
+        Add(FeedEventKind.Text, a, "Pri");
+        Add(FeedEventKind.Text, b, "It be", "notes");
+        Add(FeedEventKind.Text, a, "ces\r\nrun: completed\nwrong");
+        Add(FeedEventKind.Text, b, $"gan {word}😀", "notes");
+        Add(FeedEventKind.Replaced, a, "Costs");
+        Add(FeedEventKind.Gap, b, null, "notes");
 
         lines.ShouldBe([
             "one run: completed#1/write | Prices",
@@ -101,9 +101,9 @@ public sealed class When_a_run_is_watched
             "child#2/write (notes): part of the feed is missing (dropped)",
         ]);
 
-        void Add(RunEventKind kind, Guid run, string? text, string name = "text") =>
+        void Add(FeedEventKind kind, Guid run, string? text, string name = "text") =>
             printer.Add(
-                new RunEvent
+                new FeedEvent
                 {
                     Cursor = "",
                     Kind = kind,

@@ -68,7 +68,7 @@ internal static class StreamLatency
         {
             await foreach (var item in runs.WatchAsync(await SubmitAsync(round)))
             {
-                if (item.Kind == RunEventKind.Text)
+                if (item.Kind == FeedEventKind.Text)
                     yield return item.Text!;
             }
         }

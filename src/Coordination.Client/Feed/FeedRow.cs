@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// <param name="Number">Its position in the feed of its run tree.</param>
 /// <param name="EndsRun">Whether it is the end of its run.</param>
 /// <param name="Event">The event, without a cursor.</param>
-internal sealed record FeedRow(long Number, bool EndsRun, RunEvent Event)
+internal sealed record FeedRow(long Number, bool EndsRun, FeedEvent Event)
 {
     /// <summary>Reads the columns of <see cref="FeedSqlV1.Page"/>.</summary>
     public static FeedRow Read(DbDataReader row, SqlDialect sql)
@@ -17,17 +17,17 @@ internal sealed record FeedRow(long Number, bool EndsRun, RunEvent Event)
         return new FeedRow(
             row.GetInt64(0),
             type == "ended",
-            new RunEvent
+            new FeedEvent
             {
                 Cursor = "",
                 Kind = type switch
                 {
-                    TextTypes.Text => RunEventKind.Text,
-                    TextTypes.Replaced => RunEventKind.Replaced,
-                    "progress" => RunEventKind.Progress,
-                    "question" or "escalated" => RunEventKind.Question,
-                    _ when isGap => RunEventKind.Gap,
-                    _ => step.Length == 0 ? RunEventKind.Run : RunEventKind.Step,
+                    TextTypes.Text => FeedEventKind.Text,
+                    TextTypes.Replaced => FeedEventKind.Replaced,
+                    "progress" => FeedEventKind.Progress,
+                    "question" or "escalated" => FeedEventKind.Question,
+                    _ when isGap => FeedEventKind.Gap,
+                    _ => step.Length == 0 ? FeedEventKind.Run : FeedEventKind.Step,
                 },
                 RunId = sql.ReadGuid(row, 1),
                 StepId = step.Length == 0 ? null : step,

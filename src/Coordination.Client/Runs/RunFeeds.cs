@@ -21,7 +21,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
 
     private readonly FeedPoll poll = new(FeedStore.Of(units), time);
 
-    public IAsyncEnumerable<RunEvent> WatchAsync(Guid runId, string? after, bool withText, CancellationToken cancellationToken) =>
+    public IAsyncEnumerable<FeedEvent> WatchAsync(Guid runId, string? after, bool withText, CancellationToken cancellationToken) =>
         FollowAsync(runId, FeedCursor.Parse(runId, after) ?? throw BadCursor(runId), withText, cancellationToken);
 
     public async Task<FeedCheck> CheckAsync(Guid runId, string? after, CancellationToken cancellationToken)
@@ -55,7 +55,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
         }
     }
 
-    private async IAsyncEnumerable<RunEvent> FollowAsync(
+    private async IAsyncEnumerable<FeedEvent> FollowAsync(
         Guid runId,
         FeedCursor cursor,
         bool withText,
@@ -108,14 +108,14 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 cursor = new FeedCursor(number, endsRun && happened.RunId == page.RunId);
-                if (withText || happened.Kind is not (RunEventKind.Text or RunEventKind.Replaced))
+                if (withText || happened.Kind is not (FeedEventKind.Text or FeedEventKind.Replaced))
                 {
                     yield return happened with
                     {
                         Cursor = cursor.Format(prefix),
-                        Kind = cursor.IsEnd ? RunEventKind.End : happened.Kind,
+                        Kind = cursor.IsEnd ? FeedEventKind.End : happened.Kind,
                         Text = withText ? happened.Text : null,
-                        Name = withText || happened.Kind != RunEventKind.Gap ? happened.Name : null,
+                        Name = withText || happened.Kind != FeedEventKind.Gap ? happened.Name : null,
                     };
                 }
 
@@ -138,13 +138,13 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
 
     /// <summary>Returns the end of a run that was rejected; null if it was not.</summary>
     /// <exception cref="TimeoutException">The submission is a dead letter.</exception>
-    private async Task<RunEvent?> RejectionAsync(Guid runId, CancellationToken cancellationToken) =>
+    private async Task<FeedEvent?> RejectionAsync(Guid runId, CancellationToken cancellationToken) =>
         await results.FindAsync(runId, cancellationToken) switch
         {
-            { Status: "rejected" } run => new RunEvent
+            { Status: "rejected" } run => new FeedEvent
             {
                 Cursor = "",
-                Kind = RunEventKind.End,
+                Kind = FeedEventKind.End,
                 RunId = runId,
                 At = time.GetUtcNow(),
                 Status = run.Status,

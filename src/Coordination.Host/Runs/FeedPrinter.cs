@@ -13,21 +13,21 @@ internal sealed class FeedPrinter(Guid watched, Action<string> print, bool textO
     private readonly Dictionary<Guid, string> children = [];
     private readonly OrderedDictionary<(Guid Run, string? Step, string? Name), Unfinished> unfinished = [];
 
-    public void Add(RunEvent item)
+    public void Add(FeedEvent item)
     {
         if (item.RunId != watched && !children.ContainsKey(item.RunId))
-            children[item.RunId] = $"{(item is { Kind: RunEventKind.Run, Name: { } name } ? name : "child")}#{children.Count + 1}";
-        if (item.Kind is RunEventKind.Text or RunEventKind.Replaced)
+            children[item.RunId] = $"{(item is { Kind: FeedEventKind.Run, Name: { } name } ? name : "child")}#{children.Count + 1}";
+        if (item.Kind is FeedEventKind.Text or FeedEventKind.Replaced)
         {
             AddText(item);
             return;
         }
 
-        if (item.Kind is not RunEventKind.Progress)
+        if (item.Kind is not FeedEventKind.Progress)
             Flush(text =>
-                item.Kind is RunEventKind.End or RunEventKind.Gap || (text.Last.RunId, text.Last.StepId) == (item.RunId, item.StepId)
+                item.Kind is FeedEventKind.End or FeedEventKind.Gap || (text.Last.RunId, text.Last.StepId) == (item.RunId, item.StepId)
             );
-        if (!textOnly || item.Kind is RunEventKind.Gap)
+        if (!textOnly || item.Kind is FeedEventKind.Gap)
             print($"{LabelOf(item)}: {Describe(item)}".TrimEnd().ReplaceLineEndings(" "));
     }
 
@@ -41,11 +41,11 @@ internal sealed class FeedPrinter(Guid watched, Action<string> print, bool textO
 
     public void FlushAll() => Flush(_ => true);
 
-    private void AddText(RunEvent item)
+    private void AddText(FeedEvent item)
     {
         var key = (item.RunId, item.StepId, item.Name);
         unfinished.Remove(key, out var before);
-        if (item.Kind is RunEventKind.Replaced)
+        if (item.Kind is FeedEventKind.Replaced)
         {
             before = null;
             print($"{LabelOf(item)}: the text was replaced{(string.IsNullOrEmpty(item.Text) ? " and is empty" : " by")}");
@@ -83,31 +83,31 @@ internal sealed class FeedPrinter(Guid watched, Action<string> print, bool textO
         }
     }
 
-    private void Print(RunEvent source, ReadOnlySpan<char> line) => print($"{LabelOf(source)} | {line.TrimEnd('\r')}");
+    private void Print(FeedEvent source, ReadOnlySpan<char> line) => print($"{LabelOf(source)} | {line.TrimEnd('\r')}");
 
-    private string LabelOf(RunEvent item)
+    private string LabelOf(FeedEvent item)
     {
         var place = string.Join('/', new[] { children.GetValueOrDefault(item.RunId), item.StepId }.OfType<string>());
-        var name = item is { Kind: RunEventKind.Text or RunEventKind.Replaced or RunEventKind.Gap, Name: not (null or "text") }
+        var name = item is { Kind: FeedEventKind.Text or FeedEventKind.Replaced or FeedEventKind.Gap, Name: not (null or "text") }
             ? $" ({item.Name})"
             : "";
         return place.Length == 0 ? "run" : (place + name).ReplaceLineEndings(" ");
     }
 
-    private string Describe(RunEvent item) =>
+    private string Describe(FeedEvent item) =>
         item switch
         {
-            { Kind: RunEventKind.Progress } => $"progress {(item.Percent is { } percent ? $"{percent} % " : "")}{item.Text}",
-            { Kind: RunEventKind.Question, BallotId: { } ballot } =>
+            { Kind: FeedEventKind.Progress } => $"progress {(item.Percent is { } percent ? $"{percent} % " : "")}{item.Text}",
+            { Kind: FeedEventKind.Question, BallotId: { } ballot } =>
                 $"waits for a decision (`{RunPrinter.BallotCommand(ballot)}`) {item.Text}",
-            { Kind: RunEventKind.Question } => $"asks '{item.QuestionId}': {item.Text}",
-            { Kind: RunEventKind.Gap } => $"part of the feed is missing ({item.Reason})",
+            { Kind: FeedEventKind.Question } => $"asks '{item.QuestionId}': {item.Text}",
+            { Kind: FeedEventKind.Gap } => $"part of the feed is missing ({item.Reason})",
             _ => item.Status
                 + (item.Reason is null ? "" : $", {item.Reason}")
-                + (item.Kind is RunEventKind.Run && item.RunId != watched ? $" (run {item.RunId})" : ""),
+                + (item.Kind is FeedEventKind.Run && item.RunId != watched ? $" (run {item.RunId})" : ""),
         };
 
-    private sealed record Unfinished(RunEvent Last, string Text)
+    private sealed record Unfinished(FeedEvent Last, string Text)
     {
         public bool IsIdle { get; set; }
     }

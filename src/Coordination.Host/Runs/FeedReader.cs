@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Coordination.Host.Serving;
 using Coordination.Monitor;
 using Coordination.Workers;
-using RunEvent = Coordination.Workers.RunEvent;
 
 namespace Coordination.Host.Runs;
 
@@ -10,16 +9,16 @@ namespace Coordination.Host.Runs;
 internal sealed class FeedReader(Office office, Guid runId, string? after, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly CancellationTokenSource reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-    private IAsyncEnumerator<RunEvent>? events;
+    private IAsyncEnumerator<FeedEvent>? events;
     private Task<bool> next = Task.FromResult(false);
     private bool isAudited;
 
     /// <summary>The last event that was handled.</summary>
-    public RunEvent? Last { get; private set; }
+    public FeedEvent? Last { get; private set; }
 
     /// <summary>Handles events for this long, or until the feed ends.</summary>
     /// <returns>Whether more may follow.</returns>
-    public async Task<bool> ReadAsync(TimeSpan time, Action<RunEvent> handle)
+    public async Task<bool> ReadAsync(TimeSpan time, Action<FeedEvent> handle)
     {
         if (events is null)
         {
@@ -36,7 +35,7 @@ internal sealed class FeedReader(Office office, Guid runId, string? after, Cance
                 break;
             if (!await next)
                 return false;
-            if (!isAudited && events.Current is { Kind: RunEventKind.Text or RunEventKind.Replaced })
+            if (!isAudited && events.Current is { Kind: FeedEventKind.Text or FeedEventKind.Replaced })
             {
                 var viewer = Viewer.AtCommandLine(Environment.UserName);
                 await office.AuditTrail.WriteAsync(

@@ -27,7 +27,7 @@ public abstract class FeedContract(FeedInstallation site)
             context.Publish(", world");
         });
 
-        var kinds = new HashSet<RunEventKind>();
+        var kinds = new HashSet<FeedEventKind>();
         var first = await Runs.ReadAsync(run, until: one => kinds.Add(one.Kind) && kinds.Count == 4);
         seen.SetResult();
         var rest = await Runs.ReadAsync(run, first[^1].Cursor);
@@ -79,10 +79,10 @@ public abstract class FeedContract(FeedInstallation site)
             .Lines()
             .ShouldBe(["Text summary", "Step done", "End completed"]);
 
-        async Task<List<RunEvent>> ReconnectingAsync()
+        async Task<List<FeedEvent>> ReconnectingAsync()
         {
-            List<RunEvent> seen = [];
-            while (seen is not [.., { Kind: RunEventKind.End }])
+            List<FeedEvent> seen = [];
+            while (seen is not [.., { Kind: FeedEventKind.End }])
                 seen.AddRange(await Runs.ReadAsync(run, seen.LastOrDefault()?.Cursor, _ => true));
             return seen;
         }
@@ -132,15 +132,15 @@ public abstract class FeedContract(FeedInstallation site)
             );
         var run = await Runs.SubmitAsync(plan, cancellationToken: Cancel);
 
-        var asked = (await Runs.ReadUntilAsync(run, RunEventKind.Question))[^1];
+        var asked = (await Runs.ReadUntilAsync(run, FeedEventKind.Question))[^1];
         await Runs.AnswerAsync(asked.RunId, asked.StepId!, asked.QuestionId!, true, "ana", Cancel);
 
         (asked.QuestionId, asked.Text).ShouldBe(("send", question));
         var events = await Runs.ReadAsync(run);
         events.TextOf().ShouldBe("draft, sent, done");
-        events.ShouldNotContain(one => one.Kind == RunEventKind.Replaced || one.Kind == RunEventKind.Gap);
+        events.ShouldNotContain(one => one.Kind == FeedEventKind.Replaced || one.Kind == FeedEventKind.Gap);
         var blind = await Runs.WatchFeedAsync(run, null, withText: false, Cancel).ToListAsync(Cancel);
-        blind.ShouldAllBe(one => one.Text == null && one.Kind != RunEventKind.Text);
+        blind.ShouldAllBe(one => one.Text == null && one.Kind != FeedEventKind.Text);
         blind.ShouldContain(one => one.QuestionId == "send");
     }
 
@@ -161,7 +161,7 @@ public abstract class FeedContract(FeedInstallation site)
         var events = await Runs.ReadAsync(run);
 
         events
-            .Where(one => one.Kind is not (RunEventKind.Run or RunEventKind.Step or RunEventKind.End))
+            .Where(one => one.Kind is not (FeedEventKind.Run or FeedEventKind.Step or FeedEventKind.End))
             .Lines()
             .ShouldBe(["Text first try", .. expected is null ? [] : new[] { expected }]);
         events.TakeLast(2).Lines().ShouldBe(["Step done", "End completed"]);
@@ -191,7 +191,7 @@ public abstract class FeedContract(FeedInstallation site)
             context.Publish("half");
             return Gate().Task;
         });
-        await Runs.ReadUntilAsync(run, RunEventKind.Text);
+        await Runs.ReadUntilAsync(run, FeedEventKind.Text);
 
         await Runs.CancelAsync(run, "ana", cancellationToken: Cancel);
 
@@ -214,7 +214,7 @@ public abstract class FeedContract(FeedInstallation site)
             await (isFirst ? lost : finish).Task;
             context.Publish(isFirst ? " zombie" : "");
         });
-        await Runs.ReadUntilAsync(run, RunEventKind.Text);
+        await Runs.ReadUntilAsync(run, FeedEventKind.Text);
         var (claim, epoch) = await site.ReadAsync(
             "SELECT id, epoch FROM §step_claim WHERE run_id = @run",
             run,
@@ -291,23 +291,23 @@ public abstract class FeedContract(FeedInstallation site)
             context.Publish(" two");
             context.Ask<bool>("go", "Go on?");
         });
-        var half = (await Runs.ReadUntilAsync(run, RunEventKind.Text))[^1].Cursor;
+        var half = (await Runs.ReadUntilAsync(run, FeedEventKind.Text))[^1].Cursor;
         seen.SetResult();
-        var all = (await Runs.ReadUntilAsync(run, RunEventKind.Text, half))[^1].Cursor;
-        await Runs.ReadUntilAsync(run, RunEventKind.Question);
+        var all = (await Runs.ReadUntilAsync(run, FeedEventKind.Text, half))[^1].Cursor;
+        await Runs.ReadUntilAsync(run, FeedEventKind.Question);
 
         await site.Get<RunRetention>().SweepAsync(Cancel);
-        (await Runs.ReadUntilAsync(run, RunEventKind.Question)).TextOf().ShouldBe("one two");
+        (await Runs.ReadUntilAsync(run, FeedEventKind.Question)).TextOf().ShouldBe("one two");
         await site.ExecuteAsync($"UPDATE §feed_step SET written_at = {site.In(TimeSpan.FromHours(-25))} WHERE run_id = @run", run);
         await site.Get<RunRetention>().SweepAsync(Cancel);
 
-        (await Runs.ReadUntilAsync(run, RunEventKind.Question, half))
+        (await Runs.ReadUntilAsync(run, FeedEventKind.Question, half))
             .Lines()
             .ShouldBe(["Gap expired", "Step input-wait", "Question Go on?"]);
         await Runs.AnswerAsync(run, "one", "go", true, "ana", Cancel);
         var rest = await Runs.ReadAsync(run, all);
-        rest.ShouldNotContain(one => one.Kind == RunEventKind.Gap);
-        rest.First(one => one.Name == "text").Kind.ShouldBe(RunEventKind.Replaced);
+        rest.ShouldNotContain(one => one.Kind == FeedEventKind.Gap);
+        rest.First(one => one.Name == "text").Kind.ShouldBe(FeedEventKind.Replaced);
         rest.TextOf().ShouldBe("one two");
     }
 
@@ -321,14 +321,14 @@ public abstract class FeedContract(FeedInstallation site)
             await context.ReportProgressAsync(1, "begun");
             await seen.Task;
         });
-        await Runs.ReadUntilAsync(run, RunEventKind.Progress);
+        await Runs.ReadUntilAsync(run, FeedEventKind.Progress);
         seen.SetResult();
         await Runs.ReadAsync(run);
         var longAgo = site.In(TimeSpan.FromDays(-100));
 
         await site.ExecuteAsync($"UPDATE §feed_event SET at = {longAgo} WHERE run_id = @run", run);
         await site.Get<RunRetention>().SweepAsync(Cancel);
-        (await Runs.ReadAsync(run)).ShouldNotContain(one => one.Kind == RunEventKind.Progress);
+        (await Runs.ReadAsync(run)).ShouldNotContain(one => one.Kind == FeedEventKind.Progress);
         await site.ExecuteAsync($"UPDATE §run SET accepted_at = {longAgo}, ended_at = {longAgo} WHERE run_id = @run", run);
         await site.Get<RunRetention>().SweepAsync(Cancel);
 
@@ -350,7 +350,7 @@ public abstract class FeedContract(FeedInstallation site)
             cancellationToken: Cancel
         );
 
-        var asked = (await Runs.ReadUntilAsync(run, RunEventKind.Question))[^1];
+        var asked = (await Runs.ReadUntilAsync(run, FeedEventKind.Question))[^1];
         await site.Get<BallotClient>().AnswerAsync(asked.BallotId!.Value, "refund", "ana", cancellationToken: Cancel);
 
         (await Runs.ReadAsync(run))
@@ -371,16 +371,16 @@ public abstract class FeedContract(FeedInstallation site)
             new SubmitOptions { BusinessScope = "order-1" }
         );
         var first = await Runs.SubmitAsync(plan, options, Cancel);
-        await Runs.ReadUntilAsync(first, RunEventKind.Step);
+        await Runs.ReadUntilAsync(first, FeedEventKind.Step);
         var second = await Runs.SubmitAsync(plan, options, Cancel);
 
-        var begun = await Runs.ReadUntilAsync(second, RunEventKind.Step);
+        var begun = await Runs.ReadUntilAsync(second, FeedEventKind.Step);
         finish.SetResult();
 
         second.ShouldNotBe(first);
         (await Runs.ReadAsync(second, begun[^1].Cursor))
             .Select(one => (one.Kind, one.RunId))
-            .ShouldBe([(RunEventKind.Step, first), (RunEventKind.End, first)]);
+            .ShouldBe([(FeedEventKind.Step, first), (FeedEventKind.End, first)]);
         (await Runs.ReadAsync(rejected)).Lines().ShouldBe(["End rejected"]);
     }
 

@@ -80,7 +80,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
         (await Street.Shop.ReadAsync(run))
             .Select(one => one.Kind)
             .Distinct()
-            .ShouldBe([RunEventKind.Run, RunEventKind.Step, RunEventKind.End]);
+            .ShouldBe([FeedEventKind.Run, FeedEventKind.Step, FeedEventKind.End]);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class The_feeds_of_teams(Intruders intruders)
         );
         var (own, shops) = (await desk.SubmitAsync(plan, null, Cancel), await Street.Shop.SubmitAsync(plan, null, Cancel));
 
-        (await desk.ReadUntilAsync(own, RunEventKind.Question))[^1].Text.ShouldBe(Street.Question);
+        (await desk.ReadUntilAsync(own, FeedEventKind.Question))[^1].Text.ShouldBe(Street.Question);
         await Street.Shop.ReadAsync(shops, until: one => one.Status == "input-wait");
         await desk.AnswerAsync(own, "one", "pay", true, "ana", Cancel);
         await desk.AnswerAsync(shops, "one", "pay", true, "ana", Cancel);

@@ -23,9 +23,9 @@ public sealed class The_page_about_the_feed(FeedInstallation.Embedded site) : IC
         await foreach (var happened in runs.WatchAsync(runId, after: cursor, cancellationToken))
         {
             var key = (happened.RunId, happened.StepId, happened.Name);
-            if (happened.Kind == RunEventKind.Text)
+            if (happened.Kind == FeedEventKind.Text)
                 texts[key] = texts.GetValueOrDefault(key) + happened.Text;
-            else if (happened.Kind == RunEventKind.Replaced)
+            else if (happened.Kind == FeedEventKind.Replaced)
                 texts[key] = happened.Text;
             cursor = happened.Cursor;
         }

@@ -8,16 +8,16 @@ internal static class Watching
     public static TaskCompletionSource Gate() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Reads to the end, or up to and including the first event that meets the condition.</summary>
-    public static async Task<List<RunEvent>> ReadAsync(
+    public static async Task<List<FeedEvent>> ReadAsync(
         this RunClient runs,
         Guid run,
         string? after = null,
-        Func<RunEvent, bool>? until = null
+        Func<FeedEvent, bool>? until = null
     )
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(Street.Patience);
-        List<RunEvent> events = [];
+        List<FeedEvent> events = [];
         await foreach (var happened in runs.WatchAsync(run, after, deadline.Token))
         {
             events.Add(happened);
@@ -27,16 +27,16 @@ internal static class Watching
         return events;
     }
 
-    public static Task<List<RunEvent>> ReadUntilAsync(this RunClient runs, Guid run, RunEventKind kind, string? after = null) =>
+    public static Task<List<FeedEvent>> ReadUntilAsync(this RunClient runs, Guid run, FeedEventKind kind, string? after = null) =>
         runs.ReadAsync(run, after, happened => happened.Kind == kind);
 
     /// <summary>The text as a page would show it.</summary>
-    public static string TextOf(this IEnumerable<RunEvent> events, string name = "text") =>
+    public static string TextOf(this IEnumerable<FeedEvent> events, string name = "text") =>
         events
-            .Where(happened => happened.Name == name && happened.Kind is RunEventKind.Text or RunEventKind.Replaced)
-            .Aggregate("", (text, happened) => happened.Kind == RunEventKind.Text ? text + happened.Text : happened.Text!);
+            .Where(happened => happened.Name == name && happened.Kind is FeedEventKind.Text or FeedEventKind.Replaced)
+            .Aggregate("", (text, happened) => happened.Kind == FeedEventKind.Text ? text + happened.Text : happened.Text!);
 
     /// <summary>One line for each event.</summary>
-    public static string[] Lines(this IEnumerable<RunEvent> events) =>
+    public static string[] Lines(this IEnumerable<FeedEvent> events) =>
         [.. events.Select(one => $"{one.Kind} {one.Text ?? one.Status ?? one.Reason}")];
 }

@@ -14,7 +14,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using FeedEvent = Coordination.Workers.RunEvent;
 
 namespace Coordination.Monitor.Tests.Live;
 
@@ -150,7 +149,7 @@ public sealed class When_an_application_maps_the_feed(When_an_application_maps_t
                     yield return new FeedEvent
                     {
                         Cursor = "1",
-                        Kind = RunEventKind.Text,
+                        Kind = FeedEventKind.Text,
                         RunId = Guid.Empty,
                         Text = new string('x', 100_000),
                     };

@@ -5,7 +5,6 @@ using Coordination.Persistence;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
-using RunEvent = Coordination.Monitor.RunEvent;
 
 namespace Coordination.Operations;
 

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
-using RunEvent = Coordination.Monitor.RunEvent;
 
 namespace Coordination.Operations;
 

@@ -3,7 +3,6 @@ using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
-using RunEvent = Coordination.Monitor.RunEvent;
 
 namespace Coordination.Operations;
 

@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
-/// <summary>What a <see cref="RunEvent"/> reports.</summary>
-public enum RunEventKind
+/// <summary>What a <see cref="FeedEvent"/> reports.</summary>
+public enum FeedEventKind
 {
     /// <summary>The watched run or a descendant started or changed its status.</summary>
     Run,
@@ -15,13 +15,13 @@ public enum RunEventKind
     /// <summary>A step waits for a person: for the answer to a question, or for the decision of a ballot.</summary>
     Question,
 
-    /// <summary>Append <see cref="RunEvent.Text"/> to the text of this run, step and name.</summary>
+    /// <summary>Append <see cref="FeedEvent.Text"/> to the text of this run, step and name.</summary>
     Text,
 
-    /// <summary><see cref="RunEvent.Text"/> is the whole text of this run, step and name, as it now stands.</summary>
+    /// <summary><see cref="FeedEvent.Text"/> is the whole text of this run, step and name, as it now stands.</summary>
     Replaced,
 
-    /// <summary>Something is missing here. <see cref="RunEvent.Reason"/> says why.</summary>
+    /// <summary>Something is missing here. <see cref="FeedEvent.Reason"/> says why.</summary>
     Gap,
 
     /// <summary>The watched run has ended. No event follows.</summary>
@@ -29,12 +29,12 @@ public enum RunEventKind
 }
 
 /// <summary>An event in the live feed of a run and its descendants; see <see cref="RunClient.WatchAsync"/>.</summary>
-public sealed record RunEvent
+public sealed record FeedEvent
 {
     /// <summary>Pass it to <see cref="RunClient.WatchAsync"/> to continue after this event. It is short, opaque ASCII, and grants no access.</summary>
     public required string Cursor { get; init; }
 
-    public required RunEventKind Kind { get; init; }
+    public required FeedEventKind Kind { get; init; }
 
     /// <summary>The watched run or one of its descendants.</summary>
     public required Guid RunId { get; init; }
