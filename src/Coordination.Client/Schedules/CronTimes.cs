@@ -41,9 +41,7 @@ internal sealed class CronTimes
         try
         {
             // Cronos requires both day fields to match, so Unix cron's rule takes one expression for each.
-            parsed = RestrictsBothDays(fields)
-                ? [Without(fields, DayOfWeek), Without(fields, DayOfMonth)]
-                : [CronExpression.Parse(text)];
+            parsed = RestrictsBothDays(fields) ? [Without(fields, DayOfWeek), Without(fields, DayOfMonth)] : [CronExpression.Parse(text)];
         }
         catch (MissingSeedException)
         {
