@@ -9,6 +9,8 @@ internal sealed record Note(string Text);
 
 internal sealed record Outline([property: Length(1, 5)] string[] Questions);
 
+internal sealed record Answer(string StepId, string QuestionId, bool Yes);
+
 internal sealed record Review(bool Publish, string Reason);
 
 /// <summary>Plans the research, delegates its questions, and revises the report until it is published.</summary>
@@ -57,7 +59,7 @@ internal sealed class Lead(IChatClient model) : IAgent<Note, Note>
         async Task<bool> TakeCorrectionsAsync(TimeSpan wait)
         {
             var before = chat.Count;
-            while (await context.ReceiveAsync<Note>("correction", chat.Count == before ? wait : TimeSpan.Zero) is { } correction)
+            while (await context.ReceiveAsync<Note>("correction", chat.Count == before ? wait : TimeSpan.Zero, token) is { } correction)
                 chat.Add(new(ChatRole.User, $"Write the report with this correction: {correction.Payload.Text}"));
             return chat.Count > before;
         }

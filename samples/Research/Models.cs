@@ -40,13 +40,16 @@ internal static class Models
 /// <summary>Stands in for an LLM by repeating its prompt. The first model fails one question, so that the fallback answers.</summary>
 internal sealed class ScriptedModel(string name) : IChatClient
 {
-    public Task<ChatResponse> GetResponseAsync(IEnumerable<ChatMessage> chat, ChatOptions? options, CancellationToken token) =>
-        GetStreamingResponseAsync(chat, options, token).ToChatResponseAsync(token);
+    public Task<ChatResponse> GetResponseAsync(
+        IEnumerable<ChatMessage> chat,
+        ChatOptions? options = null,
+        CancellationToken token = default
+    ) => GetStreamingResponseAsync(chat, options, token).ToChatResponseAsync(token);
 
     public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> chat,
-        ChatOptions? options,
-        [EnumeratorCancellation] CancellationToken token
+        ChatOptions? options = null,
+        [EnumeratorCancellation] CancellationToken token = default
     )
     {
         var answer = (options?.ResponseFormat as ChatResponseFormatJson)?.SchemaName switch
@@ -67,7 +70,7 @@ internal sealed class ScriptedModel(string name) : IChatClient
         }
     }
 
-    public object? GetService(Type type, object? key) =>
+    public object? GetService(Type type, object? key = null) =>
         type == typeof(ChatClientMetadata) ? new ChatClientMetadata(null, null, name) : null;
 
     public void Dispose() { }

@@ -33,7 +33,13 @@ if (settings.GetValue("agents", true))
 
 var app = builder.Build();
 await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
-app.UseExceptionHandler(errors => errors.Run(http => http.Response.WriteAsync(http.Features.Get<IExceptionHandlerFeature>()?.Error is RunMessageException refused ? refused.Message : "The request failed.")));
+app.UseExceptionHandler(errors =>
+    errors.Run(http =>
+        http.Response.WriteAsync(
+            http.Features.Get<IExceptionHandlerFeature>()?.Error is RunMessageException refused ? refused.Message : "The request failed."
+        )
+    )
+);
 var runs = app.Services.GetRequiredService<RunClient>();
 app.MapGet("/", () => Results.Stream(typeof(Lead).Assembly.GetManifestResourceStream("index.html")!, "text/html"));
 
@@ -46,5 +52,3 @@ app.MapPost(
 app.MapPost("/runs/{run}/answers", (Guid run, Answer answer) => runs.AnswerAsync(run, answer.StepId, answer.QuestionId, answer.Yes, "web"));
 app.MapPost("/runs/{run}/corrections", (Guid run, Note correction) => runs.SendAsync(run, "correction", correction));
 await app.RunAsync();
-
-internal sealed record Answer(string StepId, string QuestionId, bool Yes);

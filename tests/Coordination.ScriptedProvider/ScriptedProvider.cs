@@ -130,5 +130,6 @@ public sealed class ScriptedProvider : IAsyncDisposable
         return wire.Read(request with { Model = body.Text("model") ?? "" }, body);
     }
 
-    private static (int Status, JsonNode Body, Reply? Reply) Error(IWire wire, Refusal error) => (error.Status, Errors.Body(wire.Format, error), null);
+    private static (int Status, JsonNode Body, Reply? Reply) Error(IWire wire, Refusal error) =>
+        (error.Status, Errors.Body(wire.Format, error), null);
 }

@@ -23,7 +23,12 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         return AnswerAsync(prompt, options, stream: null, cancellationToken);
     }
 
-    private async Task<ChatResponse> AnswerAsync(IList<ChatMessage> prompt, ChatOptions? options, AnswerStream? stream, CancellationToken cancellationToken)
+    private async Task<ChatResponse> AnswerAsync(
+        IList<ChatMessage> prompt,
+        ChatOptions? options,
+        AnswerStream? stream,
+        CancellationToken cancellationToken
+    )
     {
         // Ask<T> applies the client's check together with its own.
         if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)

@@ -23,7 +23,12 @@ public sealed class When_an_answer_is_streamed
     public async Task Each_part_arrives_before_the_provider_sends_the_next_and_the_whole_answer_is_recorded_with_its_cost(WireFormat format)
     {
         using var seen = new SemaphoreSlim(1);
-        await using var provider = ScriptedProvider.Start(_ => Reply.Text("one two three") with { BeforeWord = (_, token) => seen.WaitAsync(token) });
+        await using var provider = ScriptedProvider.Start(_ =>
+            Reply.Text("one two three") with
+            {
+                BeforeWord = (_, token) => seen.WaitAsync(token),
+            }
+        );
         await using var worker = await Embedded.StartAsync();
         var parts = new List<string>();
 
@@ -33,7 +38,9 @@ public sealed class When_an_answer_is_streamed
             if (context.Attempt > 1)
                 return (await model.GetResponseAsync(Shop.Prompt, cancellationToken: Token)).Text;
 
-            await foreach (var part in model.GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Where(part => part.Text != ""))
+            await foreach (
+                var part in model.GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Where(part => part.Text != "")
+            )
             {
                 parts.Add(part.Text);
                 seen.Release();
@@ -61,11 +68,16 @@ public sealed class When_an_answer_is_streamed
     }
 
     [Theory, MemberData(nameof(Faults))]
-    public async Task After_a_failure_in_mid_stream_the_step_replays_although_the_agent_catches_everything(WireFormat format, StreamFault fault)
+    public async Task After_a_failure_in_mid_stream_the_step_replays_although_the_agent_catches_everything(
+        WireFormat format,
+        StreamFault fault
+    )
     {
         var begun = new TaskCompletionSource();
         var replies = new ConcurrentQueue<Reply>([Breaking("first answer", fault, begun.Task), Reply.Text("second answer")]);
-        await using var provider = ScriptedProvider.Start(_ => replies.TryDequeue(out var reply) ? reply : throw new InvalidOperationException());
+        await using var provider = ScriptedProvider.Start(_ =>
+            replies.TryDequeue(out var reply) ? reply : throw new InvalidOperationException()
+        );
         await using var worker = await Embedded.StartAsync();
 
         var run = await worker.SubmitAsync(async context =>
@@ -129,7 +141,9 @@ public sealed class When_an_answer_is_streamed
         await using var spare = ScriptedProvider.Start(_ => Reply.Text("the spare"));
         await using var worker = await Fleet.StartAsync();
 
-        var run = await worker.SubmitAsync(context => TextAsync(context.Model(first.Client(WireFormat.Anthropic).Or(spare.Client(WireFormat.OpenAIChat)))));
+        var run = await worker.SubmitAsync(context =>
+            TextAsync(context.Model(first.Client(WireFormat.Anthropic).Or(spare.Client(WireFormat.OpenAIChat))))
+        );
 
         (await worker.OutputAsync(run)).ShouldBe("the spare");
         first.Requests.ShouldHaveSingleItem();
@@ -147,7 +161,10 @@ public sealed class When_an_answer_is_streamed
             context.IsSuspended.ShouldBeTrue();
         }
 
-        await using var parts = context.Model(model).GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).GetAsyncEnumerator(Token);
+        await using var parts = context
+            .Model(model)
+            .GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token)
+            .GetAsyncEnumerator(Token);
 
         (await Should.ThrowAsync<EffectFailure>(parts.MoveNextAsync().AsTask())).Code.ShouldBe(ReasonCode.Degraded);
         provider.Requests.Count.ShouldBe(3);
@@ -157,13 +174,19 @@ public sealed class When_an_answer_is_streamed
     public async Task A_tool_call_of_a_stream_that_then_fails_never_reaches_the_agent(WireFormat format)
     {
         await using var provider = ScriptedProvider.Start(_ =>
-            Reply.Of(new TextItem("Paying."), new ToolCallItem("pay", """{"cents":5}""")) with { Breaks = (StreamFault.EarlyEnd, 99) });
+            Reply.Of(new TextItem("Paying."), new ToolCallItem("pay", """{"cents":5}""")) with
+            {
+                Breaks = (StreamFault.EarlyEnd, 99),
+            }
+        );
         var context = new TestAgentContext();
         var contents = new List<AIContent>();
 
         await Should.ThrowAsync<Exception>(async () =>
         {
-            await foreach (var part in context.Model(provider.Client(format)).GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token))
+            await foreach (
+                var part in context.Model(provider.Client(format)).GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token)
+            )
                 contents.AddRange(part.Contents);
         });
 
@@ -175,10 +198,17 @@ public sealed class When_an_answer_is_streamed
     [Fact]
     public async Task An_agent_that_leaves_its_loop_and_edits_parts_goes_on_only_when_the_providers_whole_answer_is_recorded()
     {
-        await using var provider = ScriptedProvider.Start(_ => Reply.Text("one two three") with { BeforeWord = (_, token) => Task.Delay(20, token) });
+        await using var provider = ScriptedProvider.Start(_ =>
+            Reply.Text("one two three") with
+            {
+                BeforeWord = (_, token) => Task.Delay(20, token),
+            }
+        );
         var (model, context) = (provider.Client(WireFormat.OpenAIChat), new TestAgentContext());
 
-        await foreach (var part in context.Model(model).GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Where(part => part.Text != ""))
+        await foreach (
+            var part in context.Model(model).GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Where(part => part.Text != "")
+        )
         {
             part.Contents.OfType<TextContent>().Single().Text = "edited";
             break;
@@ -208,7 +238,9 @@ public sealed class When_an_answer_is_streamed
 
         await Should.ThrowAsync<OperationCanceledException>(async () =>
         {
-            await foreach (var part in context.Model(provider.Client(WireFormat.OpenAIChat)).GetStreamingResponseAsync(Shop.Prompt, null, stop.Token))
+            await foreach (
+                var part in context.Model(provider.Client(WireFormat.OpenAIChat)).GetStreamingResponseAsync(Shop.Prompt, null, stop.Token)
+            )
                 await stop.CancelAsync();
         });
 
@@ -219,7 +251,9 @@ public sealed class When_an_answer_is_streamed
     [Fact]
     public async Task An_answer_that_a_check_rejects_is_never_yielded()
     {
-        await using var provider = ScriptedProvider.Start(request => Reply.Text(request.AssistantTurns == 0 ? "bad answer" : "good answer"));
+        await using var provider = ScriptedProvider.Start(request =>
+            Reply.Text(request.AssistantTurns == 0 ? "bad answer" : "good answer")
+        );
         var model = provider.Client(WireFormat.OpenAIChat).WithCheck(answer => answer.Text.Contains("bad") ? "It is bad." : null);
 
         (await TextAsync(new TestAgentContext().Model(model))).ShouldBe("good answer");
@@ -231,7 +265,11 @@ public sealed class When_an_answer_is_streamed
         await using var provider = ScriptedProvider.Start(_ => Reply.Text("the letter") with { Breaks = (StreamFault.ErrorEvent, 1) });
         var context = new TestAgentContext();
 
-        var sent = await context.Effect(new EffectTool("mail", EffectClass.Irreversible), new { to = "ada" }, (_, _) => TextAsync(context.Model(provider.Client(WireFormat.Anthropic))));
+        var sent = await context.Effect(
+            new EffectTool("mail", EffectClass.Irreversible),
+            new { to = "ada" },
+            (_, _) => TextAsync(context.Model(provider.Client(WireFormat.Anthropic)))
+        );
 
         sent.ShouldBe("the letter");
     }
@@ -254,7 +292,9 @@ public sealed class When_an_answer_is_streamed
         Func<IAsyncEnumerable<ChatResponseUpdate>>[] stubs =
         [
             () => throw new NotSupportedException(),
+#pragma warning disable MA0025 // As an editor generates it.
             () => throw new NotImplementedException(),
+#pragma warning restore MA0025
             AsyncEnumerable.Empty<ChatResponseUpdate>,
         ];
 
@@ -266,7 +306,9 @@ public sealed class When_an_answer_is_streamed
     public async Task A_stream_without_end_fails_at_the_size_limit()
     {
         var (context, block) = (new TestAgentContext(), new string('x', 100_000));
-        var endless = new HandWritten(() => AsyncEnumerable.InfiniteSequence(0, 1).Select(_ => new ChatResponseUpdate(ChatRole.Assistant, block)));
+        var endless = new HandWritten(() =>
+            AsyncEnumerable.InfiniteSequence(0, 1).Select(_ => new ChatResponseUpdate(ChatRole.Assistant, block))
+        );
         await Should.ThrowAsync<Exception>(TextAsync(context.Model(endless)));
 
         var replay = (await context.NextAttemptAsync()).Model(endless);
@@ -278,14 +320,20 @@ public sealed class When_an_answer_is_streamed
     public async Task A_hosted_agent_publishes_its_text_once_although_an_approval_replays_it()
     {
         await using var provider = ScriptedProvider.Start(request =>
-            request.AssistantTurns == 0 ? Reply.Of(new TextItem("One moment. "), new ToolCallItem("pay")) : Reply.Text("It is paid."));
-        await using var worker = await Embedded.StartAsync(services => services.AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAIAgent<Publishing>("support"));
+            request.AssistantTurns == 0 ? Reply.Of(new TextItem("One moment. "), new ToolCallItem("pay")) : Reply.Text("It is paid.")
+        );
+        await using var worker = await Embedded.StartAsync(services =>
+            services.AddSingleton(provider.Client(WireFormat.OpenAIChat)).AddAIAgent<Publishing>("support")
+        );
         var run = await worker.Runs.SubmitAsync(Plan.Named("support").Step("step", "support", new { prompt = "Pay." }));
 
         await worker.AnswerAsync(run, true);
 
         (await worker.OutputAsync(run)).ShouldBe("It is paid.");
-        var published = await worker.Runs.WatchAsync(run, cancellationToken: Token).Where(change => change.Name == "answer").ToListAsync(Token);
+        var published = await worker
+            .Runs.WatchAsync(run, cancellationToken: Token)
+            .Where(change => change.Name == "answer")
+            .ToListAsync(Token);
         string.Concat(published.Select(change => change.Text)).ShouldBe("One moment. It is paid.");
         provider.Requests.Count.ShouldBe(2);
     }
@@ -295,23 +343,44 @@ public sealed class When_an_answer_is_streamed
         public string PublishAs => "answer";
 
         public AIAgent Create(AgentContext context) =>
-            new ChatClientAgent(context.Model(model), tools: [new ApprovalRequiredAIFunction(context.Tool(AIFunctionFactory.Create(() => "paid", "pay"), new EffectTool("pay", EffectClass.Keyed)))]);
+            new ChatClientAgent(
+                context.Model(model),
+                tools:
+                [
+                    new ApprovalRequiredAIFunction(
+                        context.Tool(AIFunctionFactory.Create(() => "paid", "pay"), new EffectTool("pay", EffectClass.Keyed))
+                    ),
+                ]
+            );
     }
 
     private static Reply Breaking(string text, StreamFault fault, Task begun) =>
-        Reply.Text(text) with { Breaks = (fault, 1), BeforeWord = (word, token) => word == 0 ? Task.CompletedTask : begun.WaitAsync(token) };
+        Reply.Text(text) with
+        {
+            Breaks = (fault, 1),
+            BeforeWord = (word, token) => word == 0 ? Task.CompletedTask : begun.WaitAsync(token),
+        };
 
     private static async Task<string> TextAsync(IChatClient model) =>
-        string.Concat(await model.GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Select(part => part.Text).ToListAsync(Token));
+        string.Concat(
+            await model.GetStreamingResponseAsync(Shop.Prompt, cancellationToken: Token).Select(part => part.Text).ToListAsync(Token)
+        );
 
     private sealed class HandWritten(Func<IAsyncEnumerable<ChatResponseUpdate>> stream) : IChatClient
     {
-        public Task<ChatResponse> GetResponseAsync(IEnumerable<ChatMessage> messages, ChatOptions? options, CancellationToken cancellationToken) =>
-            Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, "whole")));
+        public Task<ChatResponse> GetResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, "whole")));
 
-        public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(IEnumerable<ChatMessage> messages, ChatOptions? options, CancellationToken cancellationToken) => stream();
+        public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => stream();
 
-        public object? GetService(Type serviceType, object? serviceKey) => null;
+        public object? GetService(Type serviceType, object? serviceKey = null) => null;
 
         public void Dispose() { }
     }

@@ -123,7 +123,8 @@ public sealed class Any_conversation
         }
 
         var options = new ChatOptions { Tools = tools, Instructions = "Be brief." };
-        return way == Way.StreamingToolLoop ? (await loop.GetStreamingResponseAsync(conversation.Prompt, options).ToChatResponseAsync()).Text
+        return way == Way.StreamingToolLoop
+                ? (await loop.GetStreamingResponseAsync(conversation.Prompt, options).ToChatResponseAsync()).Text
             : !conversation.IsStructured ? (await loop.GetResponseAsync(conversation.Prompt, options)).Text
             : isOurLoop ? (await context!.Ask<List<Done>>(loop, conversation.Prompt, options: options))[0].Text
             : (await loop.GetResponseAsync<List<Done>>(conversation.Prompt, options)).Result[0].Text;

@@ -84,7 +84,9 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         await page.Locator("#approve").ClickAsync();
 
         await Expect(page.Locator("#correct")).ToBeHiddenAsync();
-        (await File.ReadAllTextAsync(folder.GetFiles("report-*.md").ShouldHaveSingleItem().FullName, Token)).ShouldContain("mention Brittany");
+        (await File.ReadAllTextAsync(folder.GetFiles("report-*.md").ShouldHaveSingleItem().FullName, Token)).ShouldContain(
+            "mention Brittany"
+        );
     }
 
     [Fact]
@@ -92,7 +94,10 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
     {
         var sources = Directory.GetFiles(Path.Combine(ManualBlock.Root, "samples", "Research"));
 
-        sources.Where(file => Path.GetExtension(file) is ".cs" or ".html").Sum(file => File.ReadLines(file).Count()).ShouldBeInRange(1, 299);
+        sources
+            .Where(file => Path.GetExtension(file) is ".cs" or ".html")
+            .Sum(file => File.ReadLines(file).Count())
+            .ShouldBeInRange(1, 299);
     }
 
     public async ValueTask DisposeAsync()
@@ -132,7 +137,12 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         var address = $"http://127.0.0.1:{FreePort.Next()}/";
         var process = SampleProcess.StartResearch(folder.FullName, [.. arguments, "--urls", address]);
         processes.Add(process);
-        await Eventually.Until(() => process.HasEnded || process.Output.Contains("Application started"), Patience, "the sample to start", Token);
+        await Eventually.Until(
+            () => process.HasEnded || process.Output.Contains("Application started"),
+            Patience,
+            "the sample to start",
+            Token
+        );
         process.HasEnded.ShouldBeFalse(process.Output);
         return (process, address);
     }

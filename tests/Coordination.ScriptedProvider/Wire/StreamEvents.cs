@@ -11,7 +11,8 @@ internal static partial class StreamEvents
         request.Format switch
         {
             WireFormat.OpenAIChat => Chat(answer, request.Json.At("stream_options").Flag("include_usage") is true),
-            WireFormat.OpenAIResponses => Responses(answer).Select((next, i) => next with { Data = With(next.Data, new { sequence_number = i }) }),
+            WireFormat.OpenAIResponses => Responses(answer)
+                .Select((next, i) => next with { Data = With(next.Data, new { sequence_number = i }) }),
             _ => Anthropic(answer),
         };
 
@@ -19,7 +20,13 @@ internal static partial class StreamEvents
         format switch
         {
             WireFormat.OpenAIChat => new { error = new { message = "The server had an error.", type = "server_error" } },
-            WireFormat.OpenAIResponses => new { type = "error", code = "server_error", message = "The server had an error.", sequence_number = 0 },
+            WireFormat.OpenAIResponses => new
+            {
+                type = "error",
+                code = "server_error",
+                message = "The server had an error.",
+                sequence_number = 0,
+            },
             _ => new { type = "error", error = new { type = "overloaded_error", message = "Overloaded" } },
         };
 
@@ -35,7 +42,9 @@ internal static partial class StreamEvents
         foreach (var (index, call) in message.Items("tool_calls").Index())
         {
             var function = call.At("function");
-            yield return new(Chunk(new { tool_calls = new[] { With(call, new { index, function = With(function!, new { arguments = "" }) }) } }));
+            yield return new(
+                Chunk(new { tool_calls = new[] { With(call, new { index, function = With(function!, new { arguments = "" }) }) } })
+            );
             foreach (var arguments in Fragments(function.Text("arguments")))
                 yield return new(Chunk(new { tool_calls = new[] { new { index, function = new { arguments } } } }));
         }
@@ -45,12 +54,37 @@ internal static partial class StreamEvents
             yield return new(With(answer, new { @object = "chat.completion.chunk", choices = new JsonArray() }));
 
         JsonObject Chunk(object delta, string? finish = null) =>
-            With(answer, new { @object = "chat.completion.chunk", choices = new[] { new { index = 0, delta, finish_reason = finish } }, usage = (object?)null });
+            With(
+                answer,
+                new
+                {
+                    @object = "chat.completion.chunk",
+                    choices = new[]
+                    {
+                        new
+                        {
+                            index = 0,
+                            delta,
+                            finish_reason = finish,
+                        },
+                    },
+                    usage = (object?)null,
+                }
+            );
     }
 
     private static IEnumerable<StreamEvent> Responses(JsonNode answer)
     {
-        var begun = With(answer, new { status = "in_progress", output = new JsonArray(), usage = (object?)null, incomplete_details = (object?)null });
+        var begun = With(
+            answer,
+            new
+            {
+                status = "in_progress",
+                output = new JsonArray(),
+                usage = (object?)null,
+                incomplete_details = (object?)null,
+            }
+        );
         yield return new(new { type = "response.created", response = begun });
         yield return new(new { type = "response.in_progress", response = begun });
         foreach (var (index, item) in answer.Items("output").Index())
@@ -63,26 +97,69 @@ internal static partial class StreamEvents
                 "reasoning" => new { summary = new JsonArray() },
                 _ => new { status = "in_progress" },
             };
-            yield return new(new { type = "response.output_item.added", output_index = index, item = With(item, empty) });
+            yield return new(
+                new
+                {
+                    type = "response.output_item.added",
+                    output_index = index,
+                    item = With(item, empty),
+                }
+            );
             foreach (var part in item.Items("content"))
             {
                 var (inPart, member) = (With(at, new { content_index = 0 }), part.Type() == "refusal" ? "refusal" : "text");
-                yield return new(With(inPart, new { type = "response.content_part.added", part = With(part, new JsonObject { [member] = "", ["annotations"] = new JsonArray() }) }));
+                yield return new(
+                    With(
+                        inPart,
+                        new
+                        {
+                            type = "response.content_part.added",
+                            part = With(part, new JsonObject { [member] = "", ["annotations"] = new JsonArray() }),
+                        }
+                    )
+                );
                 foreach (var delta in Words(part.Text(member)))
                     yield return new(With(inPart, new { type = $"response.{part.Type()}.delta", delta }), IsWord: true);
                 foreach (var (number, annotation) in part.Items("annotations").Index())
-                    yield return new(With(inPart, new { type = "response.output_text.annotation.added", annotation_index = number, annotation }));
+                    yield return new(
+                        With(
+                            inPart,
+                            new
+                            {
+                                type = "response.output_text.annotation.added",
+                                annotation_index = number,
+                                annotation,
+                            }
+                        )
+                    );
                 yield return new(With(inPart, new JsonObject { ["type"] = $"response.{part.Type()}.done", [member] = part.Text(member) }));
                 yield return new(With(inPart, new { type = "response.content_part.done", part }));
             }
 
             foreach (var delta in item.Items("summary").SelectMany(summary => Words(summary.Text("text"))))
-                yield return new(With(at, new { type = "response.reasoning_summary_text.delta", summary_index = 0, delta }));
+                yield return new(
+                    With(
+                        at,
+                        new
+                        {
+                            type = "response.reasoning_summary_text.delta",
+                            summary_index = 0,
+                            delta,
+                        }
+                    )
+                );
             foreach (var delta in Fragments(item.Text("arguments")))
                 yield return new(With(at, new { type = "response.function_call_arguments.delta", delta }));
             foreach (var delta in Fragments(item.Text("code")))
                 yield return new(With(at, new { type = "response.code_interpreter_call_code.delta", delta }));
-            yield return new(new { type = "response.output_item.done", output_index = index, item });
+            yield return new(
+                new
+                {
+                    type = "response.output_item.done",
+                    output_index = index,
+                    item,
+                }
+            );
         }
 
         yield return new(new { type = $"response.{answer.Text("status")}", response = answer }, Finishes: true);
@@ -91,7 +168,21 @@ internal static partial class StreamEvents
     private static IEnumerable<StreamEvent> Anthropic(JsonNode answer)
     {
         var usage = answer.At("usage")!;
-        yield return new(new { type = "message_start", message = With(answer, new { content = new JsonArray(), stop_reason = (string?)null, usage = With(usage, new { output_tokens = 1 }) }) });
+        yield return new(
+            new
+            {
+                type = "message_start",
+                message = With(
+                    answer,
+                    new
+                    {
+                        content = new JsonArray(),
+                        stop_reason = (string?)null,
+                        usage = With(usage, new { output_tokens = 1 }),
+                    }
+                ),
+            }
+        );
         yield return new(new { type = "ping" });
         foreach (var (index, block) in answer.Items("content").Index())
         {
@@ -102,7 +193,14 @@ internal static partial class StreamEvents
                 "tool_use" or "server_tool_use" => new { input = new { } },
                 _ => new { },
             };
-            yield return new(new { type = "content_block_start", index, content_block = With(block, empty) });
+            yield return new(
+                new
+                {
+                    type = "content_block_start",
+                    index,
+                    content_block = With(block, empty),
+                }
+            );
             foreach (var citation in block.Items("citations"))
                 yield return new(Delta(new { type = "citations_delta", citation }));
             foreach (var text in Words(block.Text("text")))
@@ -115,10 +213,24 @@ internal static partial class StreamEvents
                 yield return new(Delta(new { type = "input_json_delta", partial_json = fragment }));
             yield return new(new { type = "content_block_stop", index });
 
-            object Delta(object delta) => new { type = "content_block_delta", index, delta };
+            object Delta(object delta) =>
+                new
+                {
+                    type = "content_block_delta",
+                    index,
+                    delta,
+                };
         }
 
-        yield return new(new { type = "message_delta", delta = new { stop_reason = answer.Text("stop_reason"), stop_sequence = (string?)null }, usage }, Finishes: true);
+        yield return new(
+            new
+            {
+                type = "message_delta",
+                delta = new { stop_reason = answer.Text("stop_reason"), stop_sequence = (string?)null },
+                usage,
+            },
+            Finishes: true
+        );
         yield return new(new { type = "message_stop" });
     }
 
@@ -133,8 +245,9 @@ internal static partial class StreamEvents
 
     private static IEnumerable<string> Words(string? text) => Word().Matches(text ?? "").Select(match => match.Value);
 
-    private static IEnumerable<string> Fragments(string? json) => (json ?? "").EnumerateRunes().Chunk(5).Select(runes => string.Concat(runes));
+    private static IEnumerable<string> Fragments(string? json) =>
+        (json ?? "").EnumerateRunes().Chunk(5).Select(runes => string.Concat(runes));
 
-    [GeneratedRegex(@"\s*\S+|\s+")]
+    [GeneratedRegex(@"\s*\S+|\s+", RegexOptions.NonBacktracking)]
     private static partial Regex Word();
 }
