@@ -2,7 +2,6 @@ using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
-using Microsoft.AspNetCore.Diagnostics;
 using Research;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -33,12 +32,18 @@ if (settings.GetValue("agents", true))
 
 var app = builder.Build();
 await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
-app.UseExceptionHandler(errors =>
-    errors.Run(http =>
-        http.Response.WriteAsync(
-            http.Features.Get<IExceptionHandlerFeature>()?.Error is RunMessageException refused ? refused.Message : "The request failed."
-        )
-    )
+app.Use(
+    async (http, next) =>
+    {
+        try
+        {
+            await next(http);
+        }
+        catch (Exception refusal) when (refusal is RunMessageException or ArgumentException && !http.Response.HasStarted)
+        {
+            await Results.Text(refusal.Message, statusCode: 400).ExecuteAsync(http);
+        }
+    }
 );
 var runs = app.Services.GetRequiredService<RunClient>();
 app.MapGet("/", () => Results.Stream(typeof(Lead).Assembly.GetManifestResourceStream("index.html")!, "text/html"));

@@ -272,6 +272,7 @@ public sealed class Street : IAsyncLifetime
         public async Task<Parcel> ExecuteAsync(Parcel input, AgentContext context, CancellationToken cancellationToken)
         {
             var heard = new List<string>();
+            context.Publish("Listening.");
             while (await context.ReceiveAsync<string>("chat", TimeSpan.FromHours(1), cancellationToken) is { Payload: not "end" } message)
                 heard.Add(message.Payload);
             return input with { Note = string.Join(',', heard) };

@@ -56,6 +56,36 @@ public sealed class When_messages_are_sent_to_the_run_of_a_team(Street street) :
     }
 
     [Fact]
+    public async Task The_submitter_can_send_and_watch_with_the_command_line()
+    {
+        var run = await ListenAsync();
+        string[] asShop = ["--database", street.Logins["shop"].Database];
+
+        var sent = await Typed.RunAsync(["runs", "send", $"{run}", "chat", "\"end\"", .. asShop]);
+        var watched = await Typed.RunAsync(["runs", "watch", $"{run}", "--feed", .. asShop]);
+
+        (sent.ExitCode, sent.Error).ShouldBe((ExitCode.Ok, ""));
+        watched.ExitCode.ShouldBe(ExitCode.Ok, watched.All);
+        watched.Out.ShouldContain("listen | Listening.");
+    }
+
+    [Fact]
+    public async Task A_payload_that_no_plan_or_output_could_carry_is_refused_or_skipped()
+    {
+        var run = await ListenAsync();
+        await WaitsAsync(run);
+        await using var shop = NpgsqlDataSource.Create(street.Logins["shop"].Database);
+
+        var refused = await Should.ThrowAsync<ArgumentException>(street.Shop.SendAsync(run, "chat", "a\0b", "1", Cancel));
+        await shop.ReadAsync($"SELECT outcome FROM coordination.message_send('{run}', '2', 'chat', '\"a\\u0000b\"')");
+        await street.Shop.SendAsync(run, "chat", "end", "3", Cancel);
+
+        refused.Message.ShouldContain("U+0000");
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+        (await TypeAsync("show", $"{run}")).All.ShouldContain("1 skipped");
+    }
+
+    [Fact]
     public async Task Over_AMQP_they_may_overtake_the_submission_and_a_refusal_is_published()
     {
         await using var connection = await Street.ConnectAsync(street.Virtual);

@@ -14,6 +14,7 @@ internal static class AffectedTests
         ["Client"] = ["Workers", "Sagas"],
         ["Operations"] = ["Monitor"],
         ["Persistence"] = ["Persistence", "Simulation"],
+        ["Research"] = ["Monitor.Browser"],
         ["Sagas"] = ["Sagas", "Simulation"],
         ["Store"] = ["Persistence", "Simulation"],
         ["Store.Sqlite"] = ["Persistence"],

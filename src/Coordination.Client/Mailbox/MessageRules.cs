@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Coordination.Contracts.V1;
 
 namespace Coordination.Client;
 
@@ -78,13 +80,31 @@ internal static class MessageRules
     {
         try
         {
-            return JsonSerializer.Serialize(JsonSerializer.SerializeToElement(payload, AgentJson.Options), AgentJson.Options);
+            var value = JsonSerializer.SerializeToElement(payload, AgentJson.Options);
+            return ProblemOf(value) is { } problem ? throw new JsonException(problem) : JsonSerializer.Serialize(value, AgentJson.Options);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or NotSupportedException)
         {
             throw new ArgumentException($"The payload cannot be sent as JSON: {Text.Bounded(error.Message, 300)}", nameof(payload), error);
         }
     }
+
+    /// <summary>Returns why an agent could not pass the payload on in a plan or an output, such as a NUL in it. An oversized payload has a refusal of its own.</summary>
+    public static string? ProblemOf(JsonElement payload) =>
+        payload.ValueKind != JsonValueKind.Null
+        && JsonMarshal.GetRawUtf8Value(payload).Length <= MaxPayloadBytes
+        && BodyLimits.Check(
+            new SendRunMessage
+            {
+                RunId = Guid.AllBitsSet,
+                Id = "id",
+                Name = "name",
+                Payload = payload,
+            }
+        )
+            is [var problem, ..]
+            ? problem.Message
+            : null;
 
     /// <summary>Returns the refusal that a result stands for, or null if the run has the message.</summary>
     public static RunMessageException? Refusal(NewMessage message, SendResult result) =>

@@ -5,7 +5,7 @@ using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
 
-/// <summary>Reads a run's feed in slices of time, between which a command prints other things. The first text is audited.</summary>
+/// <summary>Reads a run's feed in slices of time, between which a command prints other things. An operator's first text is audited.</summary>
 internal sealed class FeedReader(Office office, Guid runId, string? after, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly CancellationTokenSource reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -35,7 +35,7 @@ internal sealed class FeedReader(Office office, Guid runId, string? after, Cance
                 break;
             if (!await next)
                 return false;
-            if (!isAudited && events.Current is { Kind: FeedEventKind.Text or FeedEventKind.Replaced })
+            if (!isAudited && !office.IsTeam && events.Current is { Kind: FeedEventKind.Text or FeedEventKind.Replaced })
             {
                 var viewer = Viewer.AtCommandLine(Environment.UserName);
                 await office.AuditTrail.WriteAsync(

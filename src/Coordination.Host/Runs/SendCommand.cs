@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Data.Common;
 using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
@@ -36,6 +37,15 @@ internal static class SendCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var runId = await RunReference.FindAsync(office, arguments.GetValue(run)!, cancellationToken);
                 var receipt = await SendAsync(office, runId, arguments.GetValue(name)!, json, arguments.GetValue(id), cancellationToken);
+                // A team cannot write the audit log. The message itself names its login.
+                if (!receipt.IsRepeat && !office.IsTeam)
+                    await AuditAsync(
+                        office,
+                        runId,
+                        $"message {arguments.GetValue(name)} ({receipt.Id})",
+                        invocation.Output,
+                        cancellationToken
+                    );
                 invocation.Output.Show(
                     new
                     {
@@ -81,9 +91,20 @@ internal static class SendCommand
             };
             throw new CommandFailure(code, refusal.Message, inner: refusal);
         }
-        if (!receipt.IsRepeat)
-            await office.TellAsync("run.message", $"run {runId}", reason: null, $"message {name} ({receipt.Id})", cancellationToken);
         return receipt;
+    }
+
+    /// <summary>The message is stored by now, so the command must not fail: its user would send it again.</summary>
+    private static async Task AuditAsync(Office office, Guid runId, string detail, Output output, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await office.TellAsync("run.message", $"run {runId}", reason: null, detail, cancellationToken);
+        }
+        catch (Exception error) when (error is DbException or TimeoutException)
+        {
+            output.Note("The message was sent, but the audit log could not be written.");
+        }
     }
 
     private static string Describe(Guid runId, MessageReceipt receipt) =>

@@ -48,6 +48,8 @@ internal sealed class Office : IAsyncDisposable
 
     public IUnitOfWorkFactory Units => services.GetRequiredService<IUnitOfWorkFactory>();
 
+    public bool IsTeam => Units.Dialect.TeamLogin is not null;
+
     public KnownStops KnownStops => services.GetRequiredService<KnownStops>();
 
     public StopReach StopReach => services.GetRequiredService<StopReach>();

@@ -43,15 +43,18 @@ internal sealed class ClaimJournal(
 
     public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) =>
         [
-            .. (await reader.OfStepAsync(Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating, cancellationToken)).Select(
-                record =>
-                    LooksNamed(record)
-                        ? record with
-                        {
-                            Result = null,
-                            Elsewhere = BodyReference.Of(JsonSerializer.Deserialize<JsonElement>(record.Result!)),
-                        }
-                        : record
+            .. (
+                await CertainlyAsync(() =>
+                    reader.OfStepAsync(Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating, cancellationToken)
+                )
+            ).Select(record =>
+                LooksNamed(record)
+                    ? record with
+                    {
+                        Result = null,
+                        Elsewhere = BodyReference.Of(JsonSerializer.Deserialize<JsonElement>(record.Result!)),
+                    }
+                    : record
             ),
         ];
 
@@ -256,7 +259,7 @@ internal sealed class ClaimJournal(
     private async Task<bool> IsStoredAsync(IReadOnlyList<JournalRecord> records)
     {
         var last = records[^1];
-        return (await CertainlyAsync(() => LoadAsync(CancellationToken.None))).Any(record =>
+        return (await LoadAsync(CancellationToken.None)).Any(record =>
             record.Epoch == last.Epoch && record.Kind == last.Kind && record.Key == last.Key && record.At == last.At
         );
     }

@@ -139,7 +139,7 @@ internal sealed class ModelTries(
 
         async Task<ChatResponse> AskAsync(CancellationToken token)
         {
-            var isWhole = Stream is null || (route.Index == 0 && AnswerStream.WasUnfinished(session.Find(key.Value)));
+            var isWhole = Stream is null || AnswerStream.WasUnfinished(session.Find(key.Value));
             var streamed = isWhole ? null : await Stream!.ReceiveAsync(() => inner.GetStreamingResponseAsync(sent, options, token), token);
             return streamed ?? await inner.GetResponseAsync(sent, options, token);
         }

@@ -24,7 +24,7 @@ public abstract class MessageContract(bool onServers)
         (await other.SendAsync(run, "chat", "early ü", "1", Token)).IsRepeat.ShouldBeFalse();
         (await fleet.SendAsync(run, "early ü", "1")).ShouldBe(new MessageReceipt { Id = "1", IsRepeat = true });
         await fleet.SendAsync(run, new { no = "text" }, "misfit");
-        await fleet.SendAsync(run, "not \0 for this agent", "unread", name: "other");
+        await fleet.SendAsync(run, "not \e for this agent", "unread", name: "other");
         await fleet.StartAsync();
         await fleet.WaitsAsync(run);
 
@@ -40,7 +40,7 @@ public abstract class MessageContract(bool onServers)
         (await fleet.OutputAsync(run)).ShouldBe("early ü,late");
         (await fleet.SendAsync(run, "early ü", "1")).ReadAt.ShouldNotBeNull();
         (await fleet.SendAsync(run, new { no = "text" }, "misfit")).Problem.ShouldNotBeNull().ShouldStartWith("payload");
-        (await fleet.SendAsync(run, "not \0 for this agent", "unread", name: "other")).ReadAt.ShouldBeNull();
+        (await fleet.SendAsync(run, "not \e for this agent", "unread", name: "other")).ReadAt.ShouldBeNull();
         (await RefusalAsync(fleet.SendAsync(run, "after the end"))).ShouldBe(MessageRefusal.RunEnded);
         (await unknown).ShouldBe(MessageRefusal.UnknownRun);
     }

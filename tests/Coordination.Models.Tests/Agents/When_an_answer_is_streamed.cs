@@ -274,13 +274,15 @@ public sealed class When_an_answer_is_streamed
         sent.ShouldBe("the letter");
     }
 
-    [Fact]
-    public async Task A_server_that_sends_no_finish_reason_is_asked_for_the_whole_answer_next()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_server_that_sends_no_finish_reason_is_asked_for_the_whole_answer_next(bool hasFallback)
     {
         await using var provider = ScriptedProvider.Start(_ => Reply.Text("one two") with { Breaks = (StreamFault.EarlyEnd, 99) });
         await using var worker = await Embedded.StartAsync();
+        var model = provider.Client(WireFormat.OpenAIChat);
+        model = hasFallback ? model.Or(provider.Client(WireFormat.OpenAIChat, "spare")) : model;
 
-        var run = await worker.SubmitAsync(context => TextAsync(context.Model(provider.Client(WireFormat.OpenAIChat))));
+        var run = await worker.SubmitAsync(context => TextAsync(context.Model(model)));
 
         (await worker.OutputAsync(run)).ShouldBe("one two");
         provider.Requests.Select(request => request.Json.ContainsKey("stream")).ShouldBe([true, false]);

@@ -56,7 +56,7 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         words.Release();
         await Expect(page.Locator("#question")).ToContainTextAsync("Corrected: mention Brittany");
         await page.Locator("#approve").ClickAsync();
-        await Expect(page.Locator("#state")).ToContainTextAsync("run: completed");
+        await Expect(page.Locator("#state")).ToContainTextAsync("ended: completed");
         await Expect(page.Locator("#correct")).ToBeHiddenAsync();
 
         var report = folder.GetFiles("report-*.md").ShouldHaveSingleItem();

@@ -237,6 +237,7 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
         try
         {
             return UntrustedJson.Parse(json) is not { } value ? "payload: it is not JSON."
+                : MessageRules.ProblemOf(value) is { } unstorable ? unstorable
                 : AgentValue.TryRead(value, "payload", Rules, out payload, out var problem) ? null
                 : Text.Bounded(problem!.Message, 500);
         }
