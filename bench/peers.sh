@@ -6,7 +6,7 @@ project=$root/bench/Coordination.Peers
 dotnet build "$project" -c Release --nologo -v quiet >&2
 built=$root/artifacts/bin/Coordination.Peers/release
 case ${1:-} in
-teams | waiting | --minutes | --help) ;;
+teams | waiting | models | --minutes | --help) ;;
 *)
     mkdir -p "$built/others"
     cp "$project"/others/*.{mjs,json} "$built/others/"

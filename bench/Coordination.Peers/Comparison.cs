@@ -45,7 +45,7 @@ internal static class Comparison
                     await StoredRuns.FillAsync(filled!, options.Stored, Console.Error.WriteLine, ct);
                 foreach (var inFlight in options.InFlight)
                 {
-                    var window = await load.MeasureAsync(inFlight, TimeSpan.FromSeconds(2), options.Window, ct);
+                    var window = await load.MeasureAsync(inFlight, TimeSpan.FromSeconds(1), options.Window, ct);
                     var images = await running.Rows.ShareOfImagesAsync(window.Log.From, window.Log.To, ct);
                     windows.Add(new Measured(name, inFlight, round, window, window.LogBytes * (1 - images)));
                     Console.Error.WriteLine(
@@ -68,8 +68,9 @@ internal static class Comparison
             var table = new MarkdownTable([
                 "contender",
                 "runs a second>",
-                "ours, times as many>",
+                "to Restate's calls>",
                 "p50 ms>",
+                "to Restate's calls>",
                 "p95 ms>",
                 "p99 ms>",
                 "CPU ms>",
@@ -83,15 +84,21 @@ internal static class Comparison
             {
                 var own = windows.Where(one => one.Name == name && one.InFlight == inFlight).ToList();
                 // Compared round by round: what a machine does to one it does to the others.
-                var ratios = own.Select(one => Ours(one.Round, inFlight) / one.Window.PerSecond).Where(double.IsFinite).ToList();
+                string Ratio(Func<Window, double> value) =>
+                    options.Names.Contains(Contender.Baseline, StringComparer.Ordinal)
+                        ? Percentile
+                            .Median(own.Select(one => value(one.Window) / value(Baseline(one.Round, inFlight))))
+                            .ToString("0.00", CultureInfo.InvariantCulture)
+                        : "-";
                 var lean = own.Select(one => one.LogBytesWithoutImages / 1024).Where(double.IsFinite).ToList();
                 string Median(Func<Window, double> value, string format) =>
                     Percentile.Median(own.Select(one => value(one.Window))).ToString(format, CultureInfo.InvariantCulture);
                 table.Add(
                     name,
                     Median(window => window.PerSecond, "0"),
-                    ratios.Count == 0 ? "-" : Percentile.Median(ratios).ToString("0.00", CultureInfo.InvariantCulture),
+                    Ratio(window => window.PerSecond),
                     Median(window => window.P50, "0"),
+                    Ratio(window => window.P50),
                     Median(window => window.P95, "0"),
                     Median(window => window.P99, "0"),
                     Median(window => window.CpuMs, "0.0"),
@@ -105,9 +112,8 @@ internal static class Comparison
             output.WriteLine($"\n{inFlight} in flight, {options.Rounds} rounds:\n\n{table}");
         }
 
-        double Ours(int round, int inFlight) =>
-            windows.Find(one => one.Name == "coordination" && one.Round == round && one.InFlight == inFlight)?.Window.PerSecond
-            ?? double.NaN;
+        Window Baseline(int round, int inFlight) =>
+            windows.First(one => one.Name == Contender.Baseline && one.Round == round && one.InFlight == inFlight).Window;
     }
 
     private sealed record Measured(string Name, int InFlight, int Round, Window Window, double LogBytesWithoutImages);

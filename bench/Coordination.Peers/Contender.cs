@@ -11,26 +11,37 @@ internal sealed record Contender(string Name, string What, string? Server, strin
     private const string RestateServer = "restate-server";
     public const string Ours = "ours";
 
+    /// <summary>The contender to which all are compared.</summary>
+    public const string Baseline = "restate-calls";
+
     /// <summary>What our agent does in each step.</summary>
     public AgentWork Work { get; init; }
+
+    /// <summary>Our host and our agent are separate processes.</summary>
+    public bool IsApart { get; init; }
+
+    /// <summary>Our <c>Concurrency</c> settings are left at their defaults.</summary>
+    public bool HasDefaults { get; init; }
 
     /// <summary>Its database holds finished runs.</summary>
     public bool HasStored { get; init; }
 
     public static readonly IReadOnlyList<Contender> All =
     [
-        new("coordination", "a run whose agent takes five steps, over PostgreSQL and RabbitMQ", null, Ours, "/run"),
+        new("coordination-apart", "a run whose five steps an agent in another process takes", null, Ours, "/run") { IsApart = true },
+        new("coordination-apart-default", "the same with default settings", null, Ours, "/run") { IsApart = true, HasDefaults = true },
+        new("coordination", "host and agent in one process", null, Ours, "/run"),
         new("coordination-effect", "the same, each row as a journaled effect", null, Ours, "/run") { Work = AgentWork.Effect },
         new("coordination-model", "the same, and a model's answer in each step", null, Ours, "/run") { Work = AgentWork.Model },
         Stored,
-        new("restate-calls", "a handler that calls a second service five times", RestateServer, "restate.mjs", "/calling/run"),
+        new(Baseline, "a handler that calls a second service five times", RestateServer, "restate.mjs", "/calling/run"),
         new("restate-inside", "five steps inside one handler", RestateServer, "restate.mjs", "/inside/run"),
         new("dbos", "a workflow of five steps in one process, over PostgreSQL", null, "dbos.mjs", "/run"),
     ];
 
     /// <summary>Measured where <c>--stored</c> asks for it.</summary>
     public static Contender Stored =>
-        new("coordination-stored", "the first again, beside finished runs", null, Ours, "/run") { HasStored = true };
+        new("coordination-stored", "one process, beside finished runs", null, Ours, "/run") { HasStored = true };
 }
 
 /// <summary>What an agent of ours does besides its row.</summary>
@@ -44,4 +55,7 @@ internal enum AgentWork
 
     /// <summary>It asks a model, whose answer is kept.</summary>
     Model,
+
+    /// <summary>It waits for a slow model at a declared backend, and its run has a budget.</summary>
+    SlowModel,
 }

@@ -8,10 +8,13 @@ namespace Coordination.Peers;
 internal sealed class Load(Running contender, int? database) : IDisposable
 {
     public static readonly string Text = new('x', 300);
-    private readonly HttpClient http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1_000 })
+    private readonly HttpClient http = new(new SocketsHttpHandler { MaxConnectionsPerServer = SlowModels.InFlight })
     {
-        Timeout = TimeSpan.FromMinutes(2),
+        Timeout = TimeSpan.FromMinutes(6),
     };
+
+    /// <summary>The callers start evenly within this time, so that their runs are not in step.</summary>
+    public TimeSpan RampUp { get; init; }
 
     public int Sent { get; private set; }
 
@@ -22,7 +25,7 @@ internal sealed class Load(Running contender, int? database) : IDisposable
     {
         var (latencies, ending) = (new List<double>(), false);
         var measuring = false;
-        var callers = Enumerable.Range(0, inFlight).Select(_ => CallAsync()).ToArray();
+        var callers = Enumerable.Range(0, inFlight).Select(CallAsync).ToArray();
         await Task.Delay(settle, ct);
         var (commits, log) = await contender.Rows.CountersAsync(ct);
         var busy = Machine.Busy();
@@ -52,8 +55,9 @@ internal sealed class Load(Running contender, int? database) : IDisposable
             (log, logAfter)
         );
 
-        async Task CallAsync()
+        async Task CallAsync(int caller)
         {
+            await Task.Delay(RampUp * caller / inFlight, ct);
             while (!Volatile.Read(ref ending))
             {
                 var started = Stopwatch.GetTimestamp();

@@ -31,14 +31,14 @@ internal static class OurProgram
 {
     public const string Argument = "--ours";
     public const string AgentType = "rows";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     public static async Task<int> RunAsync(CancellationToken ct)
     {
         var (port, broker, database) = (Get("PEER_PORT"), Get("PEER_BROKER"), Get("PEER_DATABASE"));
         var part = Enum.Parse<Part>(Get("PEER_PART"));
-        // Within a process, an answer shares its step's commit only while a place is free: twice as many places as callers.
-        var concurrency = part == Part.All ? 512 : 256;
+        var work = Enum.Parse<AgentWork>(Get("PEER_WORK"));
+        int? concurrency = int.TryParse(Environment.GetEnvironmentVariable("PEER_CONCURRENCY"), out var given) ? given : null;
         var builder = WebApplication.CreateSlimBuilder();
         builder
             .Logging.ClearProviders()
@@ -52,7 +52,7 @@ internal static class OurProgram
                 return;
             c.AddRuns(runs =>
             {
-                runs.Concurrency = concurrency;
+                runs.Concurrency = concurrency ?? runs.Concurrency;
                 // Apart, the first plans may be here before the agent has announced itself.
                 runs.AgentTypes.Add(AgentType);
             });
@@ -61,25 +61,29 @@ internal static class OurProgram
         builder.Services.AddSingleton(new Rows(Get("PEER_ROWS")));
         void Add<T>()
             where T : class, IAgent<StepText, StepText> =>
-            builder.Services.AddAgent<T>(AgentType, agent => agent.Concurrency = concurrency);
-        Action add = Enum.Parse<AgentWork>(Get("PEER_WORK")) switch
+            builder.Services.AddAgent<T>(AgentType, agent => agent.Concurrency = concurrency ?? agent.Concurrency);
+        Action add = work switch
         {
             AgentWork.Effect => Add<EffectAgent>,
             AgentWork.Model => Add<ModelAgent>,
+            AgentWork.SlowModel => Add<SlowModelAgent>,
             _ => Add<RowAgent>,
         };
         if (part is Part.All or Part.Agent)
             add();
+        if (work == AgentWork.SlowModel && part == Part.Agent)
+            builder.Services.AddBackend(SlowModelAgent.Backend, backend => backend.MaxConcurrency = 2 * SlowModels.InFlight);
         await using var app = builder.Build();
         app.MapPost(
             "/run",
             async (HttpContext http, RunClient runs) =>
             {
-                var work = await http.Request.ReadFromJsonAsync<Work>(http.RequestAborted);
-                var run = await runs.SubmitAsync(FiveStepsInARow(work!.Text), new SubmitOptions { RunId = work.Key }, http.RequestAborted);
+                var (key, text) = (await http.Request.ReadFromJsonAsync<Work>(http.RequestAborted))!;
+                var plan = FiveStepsInARow(text, hasBudget: work == AgentWork.SlowModel);
+                var run = await runs.SubmitAsync(plan, new SubmitOptions { RunId = key }, http.RequestAborted);
                 var end = await runs.WaitAsync(run, Patience, http.RequestAborted);
                 http.Response.StatusCode = end.Status == "completed" ? 200 : 500;
-                await http.Response.WriteAsJsonAsync(new { work.Key }, http.RequestAborted);
+                await http.Response.WriteAsJsonAsync(new { key }, http.RequestAborted);
             }
         );
         // Apart, neither may make tables.
@@ -93,9 +97,9 @@ internal static class OurProgram
         return 0;
     }
 
-    public static RunPlan FiveStepsInARow(string text)
+    public static RunPlan FiveStepsInARow(string text, bool hasBudget = false)
     {
-        var builder = Plan.Named("peers");
+        var builder = hasBudget ? Plan.Named("peers").Budget(usd: 5) : Plan.Named("peers");
         for (var step = 1; step <= Rows.Steps; step++)
             builder.Step($"s{step}", AgentType, new StepText(text), after: step == 1 ? [] : [$"s{step - 1}"]);
         return builder.Build();

@@ -51,6 +51,7 @@ async Task<bool> MeasureAsync(CancellationToken ct)
         {
             Subject.Teams => TeamCost.MeasureAsync(rabbit, postgres, options.Rounds, options.Window, output, ct),
             Subject.Waiting => Waiting.MeasureAsync(rabbit, postgres, options.Rounds, options.Window, output, ct),
+            Subject.Models => SlowModels.MeasureAsync(rabbit, postgres, options.InFlight, output, ct),
             Subject.Memory => LongRun.MeasureAsync(rabbit, postgres, options.Duration, output, ct),
             _ => Comparison.MeasureAsync(rabbit, postgres, options, output, ct),
         }

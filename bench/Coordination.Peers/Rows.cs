@@ -22,6 +22,25 @@ internal sealed class Rows(string database) : IAsyncDisposable
         await command.ExecuteNonQueryAsync(ct);
     }
 
+    /// <summary>Makes each later row note when it was inserted.</summary>
+    public Task AddTimesAsync(CancellationToken ct) =>
+        ExecuteAsync("alter table public.row add at timestamptz not null default clock_timestamp()", ct);
+
+    /// <summary>The milliseconds from each row of a run to the next, for the rows of this period, in ascending order.</summary>
+    public async Task<double[]> IntervalsAsync(DateTimeOffset from, DateTimeOffset to, CancellationToken ct)
+    {
+        await using var command = source.CreateCommand(
+            """
+            select coalesce(array_agg(ms order by ms), '{}') from (
+              select at, (extract(epoch from at - lag(at) over (partition by key order by step)) * 1000)::float8 as ms from public.row) r
+            where ms is not null and at between $1 and $2
+            """
+        );
+        command.Parameters.AddWithValue(from);
+        command.Parameters.AddWithValue(to);
+        return (double[])(await command.ExecuteScalarAsync(ct))!;
+    }
+
     /// <summary>Rows there are, and how many different ones.</summary>
     public async Task<(long All, long Different)> CountAsync(CancellationToken ct)
     {

@@ -10,6 +10,7 @@ namespace Coordination.Peers;
 /// <summary>A contender's processes, with a database and a virtual host of their own.</summary>
 internal sealed class Running : IAsyncDisposable
 {
+    private const int ConcurrencyApart = 256;
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
     private readonly List<Process> processes = [];
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-peer-");
@@ -28,6 +29,13 @@ internal sealed class Running : IAsyncDisposable
         CancellationToken ct
     )
     {
+        if (contender.IsApart)
+            return await StartAsync(
+                await Installation.SharedAsync(rabbit, postgres, ct),
+                postgres,
+                ct,
+                contender.HasDefaults ? null : ConcurrencyApart
+            );
         var rows = await RowsAsync(postgres, ct);
         var state = new NpgsqlConnectionStringBuilder(database ?? await postgres.NewDatabaseAsync(ct: ct))
         {
@@ -52,6 +60,8 @@ internal sealed class Running : IAsyncDisposable
                 ["PEER_ROWS"] = isOurs ? rows.ConnectionString : Url(rows),
                 ["PEER_DATABASE"] = isOurs ? state.ConnectionString : Url(state),
                 ["PEER_WORK"] = $"{contender.Work}",
+                // Within a process, a result shares its step's commit only while a slot is free: twice as many slots as callers.
+                ["PEER_CONCURRENCY"] = "512",
                 ["PEER_BROKER"] = (await rabbit.NewVirtualHostAsync(ct)).AbsoluteUri,
                 // As for all: ten seconds of warm-up are enough then.
                 ["DOTNET_TieredPGO"] = "0",
@@ -84,8 +94,15 @@ internal sealed class Running : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts our host and then our agent, a process each.</summary>
-    public static async Task<Running> StartAsync(Installation installation, PostgresServer postgres, CancellationToken ct)
+    /// <summary>Starts our host and then our workers, a process each. A null concurrency leaves the defaults.</summary>
+    public static async Task<Running> StartAsync(
+        Installation installation,
+        PostgresServer postgres,
+        CancellationToken ct,
+        int? concurrency = ConcurrencyApart,
+        AgentWork work = AgentWork.Row,
+        int workers = 1
+    )
     {
         var rows = (await RowsAsync(postgres, ct)).ConnectionString;
         var port = FreePort.Next();
@@ -94,7 +111,8 @@ internal sealed class Running : IAsyncDisposable
         {
             await running.Rows.CreateAsync(ct);
             await StartPartAsync(installation.OnlyTeams ? Part.HostOfTeams : Part.Host, port, installation.Host);
-            await StartPartAsync(Part.Agent, FreePort.Next(), installation.Agent);
+            for (var worker = 0; worker < workers; worker++)
+                await StartPartAsync(Part.Agent, FreePort.Next(), installation.Agent);
             return running;
         }
         catch
@@ -114,7 +132,8 @@ internal sealed class Running : IAsyncDisposable
                     ["PEER_PART"] = $"{part}",
                     ["PEER_ROWS"] = rows,
                     ["PEER_DATABASE"] = login.Database,
-                    ["PEER_WORK"] = $"{AgentWork.Row}",
+                    ["PEER_WORK"] = $"{work}",
+                    ["PEER_CONCURRENCY"] = $"{concurrency}",
                     ["PEER_BROKER"] = login.Broker,
                     ["DOTNET_TieredPGO"] = "0",
                 },
