@@ -149,6 +149,12 @@ internal sealed class ClaimRecovery(
     /// <summary>Waits for a slot and starts up to <paramref name="available"/> claims. True when every slot that was free has one.</summary>
     private async Task<bool> TakeAsync(AgentRegistration agent, int available, CancellationToken cancellationToken)
     {
+        if (agent.Slots is { AreBehind: true, AreAllWorking: true, WereReportedFull: false })
+        {
+            agent.Slots.WereReportedFull = true;
+            logger.SlotsAreFull(agent.Type, agent.Slots.Count);
+        }
+
         await agent.Slots.WaitAsync(cancellationToken);
         var taken = 1;
         while (taken < available && agent.Slots.TryTake())

@@ -144,6 +144,13 @@ internal static partial class WorkerLog
     )]
     public static partial void StoredForAnyone(this ILogger logger, string agentType, string stepId, Guid runId);
 
+    [LoggerMessage(
+        3032,
+        LogLevel.Information,
+        "Steps of agent {AgentType} are queued because all its {Slots} slots in this process are occupied. If they mostly wait, for example for a model, raise AgentOptions.Concurrency. This is logged once"
+    )]
+    public static partial void SlotsAreFull(this ILogger logger, string agentType, int slots);
+
     [LoggerMessage(3021, LogLevel.Warning, "The agent types could not be announced; trying again")]
     public static partial void AnnounceFailed(this ILogger logger, Exception exception);
 

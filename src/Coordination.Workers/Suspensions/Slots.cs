@@ -19,6 +19,12 @@ internal sealed class Slots(int count) : IDisposable
 
     public int Free => free.CurrentCount;
 
+    /// <summary>Whether working attempts occupy every slot, so that neither a backend's throttle nor a hanging agent makes steps wait.</summary>
+    public bool AreAllWorking => Occupied == Count && Hanging == 0;
+
+    /// <summary>Whether the worker has logged that there are too few slots.</summary>
+    public bool WereReportedFull { get; set; }
+
     /// <summary>Whether stored claims are waiting for a slot. New commands then queue behind them instead of waiting in memory.</summary>
     public bool AreBehind { get; set; }
 
