@@ -22,7 +22,7 @@ public static class RunFeedEndpoints
     /// <param name="endpoints">The application or a route group.</param>
     /// <param name="pattern">A route with the parameter <c>runId</c>, such as <c>/runs/{runId}/events</c>.</param>
     /// <param name="authorize">
-    /// Whether this request may read this run. It is asked for every connection, before the run is looked up, and false is answered with 404. Without it, whoever
+    /// Whether this request may read this run. It is asked for every connection, before the run is looked up, and false is answered with 404. Without it, any user who
     /// passes the endpoint's policy can read every run that the application's database login can.
     /// </param>
     /// <exception cref="ArgumentException">The pattern has no parameter <c>runId</c>.</exception>

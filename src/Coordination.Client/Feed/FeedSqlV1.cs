@@ -4,7 +4,7 @@ namespace Coordination.Client;
 /// The statements of the live feed (decision 30). On SQLite <see cref="SqliteFeedStore"/> runs them. On PostgreSQL a migration has made functions of them, because a
 /// team may not touch the tables. Never edit them: a change needs a new version and a new migration.
 /// </summary>
-/// <remarks>Whoever adds events holds the lock of <c>@root</c>, so the events of a run tree are numbered in the order of their commits.</remarks>
+/// <remarks>A transaction that adds events holds the lock of <c>@root</c>, so the events of a run tree are numbered in the order of their commits.</remarks>
 internal sealed class FeedSqlV1(bool isSqlite)
 {
     /// <summary>The most events of one page.</summary>
