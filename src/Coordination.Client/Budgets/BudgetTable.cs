@@ -66,7 +66,10 @@ internal sealed class BudgetTable(SqlDialect sql)
             ("unknown", budget.UnknownCalls, ColumnKind.Int64),
             ("revision", budget.Revision, ColumnKind.Int64),
             ("by", budget.ChangedBy, ColumnKind.Text)
-        );
+        )
+        {
+            IsAppended = true,
+        };
 
     private static readonly string Replace =
         "UPDATE SET " + string.Join(", ", $"{Columns}, changed_at".Split(", ").Skip(1).Select(column => $"{column} = excluded.{column}"));

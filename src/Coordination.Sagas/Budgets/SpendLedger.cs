@@ -36,6 +36,9 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         if (batch.Count == 0)
             return null;
         string[] ids = [.. batch.SelectMany(call => call.Budgets).Distinct(StringComparer.Ordinal)];
+        // Charges wait while their budgets are locked, so everything else is read first.
+        var parents = await ParentsAsync(work, batch, cancellationToken);
+        var chains = await ChainsAsync(work, [.. batch.Select(call => call.ChainId).Distinct()], cancellationToken);
         var (now, locked) = await budgets.LockAsync(work, ids, cancellationToken, skipLocked);
         var blocked = skipLocked
             ? (await ExistingAsync(work, ids, cancellationToken)).Except(locked.Select(budget => budget.Id)).ToHashSet()
@@ -43,10 +46,16 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         var calls = batch.Where(call => !blocked.Overlaps(call.Budgets)).ToList();
         var paid = calls.FindAll(call => call.Spend.Calls > 0);
 
-        locked.ForEach(budget => Write(work, Settled(budget, calls)));
+        var covered = calls
+            .SelectMany(call => call.Budgets.Distinct(StringComparer.Ordinal), (call, id) => (call, id))
+            .ToLookup(one => one.id, one => one.call, StringComparer.Ordinal);
+        var settled = locked.ConvertAll(budget => Settled(budget, covered[budget.Id]));
+        settled.ForEach(budget => work.Execute(budgets.Write(budget)));
+        settled.ForEach(budget => Alert(work, budget));
         foreach (var day in paid.GroupBy(call => call.Axes))
             work.Execute(AddToDay(day.Key, Sum(day)));
-        await AddToRunsAsync(work, paid, now, cancellationToken);
+        AddToRuns(work, paid, parents);
+        AddToChains(work, paid, chains, now);
         work.Execute(new Statement($"DELETE FROM {sql.Table("spend")} WHERE {sql.AnyOf("id", "@ids")}", Ids(calls.Except(paid))));
         foreach (var ofType in paid.GroupBy(call => call.Axes.AgentType))
             work.Execute(
@@ -63,7 +72,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
     /// <summary>A call counts in the period in which it was charged or begun.</summary>
     private static BudgetRow Settled(BudgetRow budget, IEnumerable<Call> calls) =>
         calls
-            .Where(call => call.Budgets.Contains(budget.Id) && !(call.At < budget.PeriodStart || call.At >= budget.PeriodEnd))
+            .Where(call => !(call.At < budget.PeriodStart || call.At >= budget.PeriodEnd))
             .Aggregate(
                 budget,
                 (sum, call) =>
@@ -75,18 +84,21 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                     }
             );
 
-    private void Write(IUnitOfWork work, BudgetRow budget)
+    private void Alert(IUnitOfWork work, BudgetRow budget)
     {
-        work.Execute(budgets.Write(budget));
         if (budget.Mode == BudgetMode.Warn && budget.HasReached(100))
             work.Execute(alerts.Exceeded(budget, agentType: null, unpricedModel: null));
         else if (budget.HasReached(80))
             work.Execute(alerts.Warning(budget));
     }
 
-    private async Task AddToRunsAsync(IUnitOfWork work, List<Call> calls, DateTimeOffset now, CancellationToken cancellationToken)
-    {
-        var parents = (
+    /// <summary>Reads the parent of each run whose total includes one of the calls.</summary>
+    private async Task<Dictionary<Guid, Guid>> ParentsAsync(
+        IUnitOfWork work,
+        IEnumerable<Call> calls,
+        CancellationToken cancellationToken
+    ) =>
+        (
             await work.QueryAsync(
                 new Statement(
                     $"""
@@ -103,6 +115,9 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                 cancellationToken
             )
         ).ToDictionary();
+
+    private void AddToRuns(IUnitOfWork work, List<Call> calls, Dictionary<Guid, Guid> parents)
+    {
         var totals = new Dictionary<Guid, Spend>();
         foreach (var run in calls.GroupBy(call => call.RunId))
         {
@@ -114,8 +129,10 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         }
         foreach (var (id, total) in totals)
             work.Execute(AddToRun(id, "total", total));
+    }
 
-        var before = await ChainsAsync(work, [.. calls.Select(call => call.ChainId).Distinct()], cancellationToken);
+    private void AddToChains(IUnitOfWork work, List<Call> calls, Dictionary<Guid, Spend> before, DateTimeOffset now)
+    {
         foreach (var chain in calls.GroupBy(call => call.ChainId))
         {
             work.Execute(AddToRun(chain.Key, "chain", Sum(chain)));
@@ -260,7 +277,10 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
             ON CONFLICT (run_id, scope) DO UPDATE SET {Added}, changed_at = excluded.changed_at
             """,
             [("run", runId, ColumnKind.Uuid), ("scope", scope, ColumnKind.Text), .. Values(spend)]
-        );
+        )
+        {
+            IsAppended = true,
+        };
 
     private static readonly string Added = string.Join(", ", Sums.Split(", ").Select(sum => $"{sum} = sums.{sum} + excluded.{sum}"));
 

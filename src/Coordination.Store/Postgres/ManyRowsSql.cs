@@ -55,7 +55,8 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
         }
 
         var tail = statement.Text[end..].Trim();
-        if (tail.Length > 0 && !DoNothing().IsMatch(tail))
+        // One statement cannot update a row twice, so upserts are merged only where the author says that their rows differ.
+        if (tail.Length > 0 && !DoNothing().IsMatch(tail) && !(statement.IsAppended && DoUpdate().IsMatch(tail)))
         {
             return null;
         }
@@ -102,7 +103,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
     }
 
     [GeneratedRegex(
-        """^\s*INSERT\s+INTO\s+(?<into>[\w."]+\s*(\([^()]*\))?)\s*VALUES\s*\(""",
+        """^\s*INSERT\s+INTO\s+(?<into>[\w."]+(\s+AS\s+\w+)?\s*(\([^()]*\))?)\s*VALUES\s*\(""",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture,
         1_000
     )]
@@ -110,4 +111,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
 
     [GeneratedRegex(@"^ON\s+CONFLICT[^@]*DO\s+NOTHING$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1_000)]
     private static partial Regex DoNothing();
+
+    [GeneratedRegex(@"^ON\s+CONFLICT[^@]*DO\s+UPDATE[^@]*$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1_000)]
+    private static partial Regex DoUpdate();
 }

@@ -35,7 +35,7 @@ public sealed record Statement(string Text, params StatementParameter[] Paramete
     /// <summary>The row that this <c>INSERT ... VALUES (...) ON CONFLICT ... DO NOTHING</c> writes. The commit reports whether it was inserted.</summary>
     internal InsertedRow? Inserts { get; init; }
 
-    /// <summary>The statement inserts a row that no other statement of the unit touches, so consecutive ones can be merged.</summary>
+    /// <summary>The statement inserts or upserts a row that no other statement of the unit touches, so consecutive ones can be merged.</summary>
     internal bool IsAppended { get; init; }
 
     /// <summary>The key under which the statement depends on earlier ones, such as a run's last number. A multi-row statement holds each key once.</summary>

@@ -87,5 +87,25 @@ public sealed class A_plan_of_a_group
         (ManyRowsSql.Of(statement) is null).ShouldBe(many is null);
     }
 
+    [Fact]
+    public void Upserts_of_different_rows_have_a_form_for_many_rows()
+    {
+        const string Tail = "ON CONFLICT (a) DO UPDATE SET b = sums.b + excluded.b";
+        var statement = new Statement(
+            $"INSERT INTO t AS sums (a, b) VALUES (@a, @b) {Tail}",
+            ("a", 1, ColumnKind.Int32),
+            ("b", 2, ColumnKind.Int32)
+        )
+        {
+            IsAppended = true,
+        };
+
+        ManyRowsSql
+            .Of(statement)
+            .ShouldNotBeNull()
+            .Text.ShouldBe($"""INSERT INTO t AS sums (a, b) SELECT r."a", r."b" FROM unnest($1, $2) AS r("a", "b") {Tail}""");
+        ManyRowsSql.Of(new Statement($"{statement.Text} + 1", statement.Parameters)).ShouldBeNull();
+    }
+
     private static Statement Of(string text, int id) => new(text, ("id", id, ColumnKind.Int32));
 }

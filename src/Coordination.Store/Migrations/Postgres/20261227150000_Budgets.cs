@@ -96,7 +96,8 @@ internal sealed class Budgets : Migration
 
             -- An open claim of the caller, with the ids of the budgets that may cover it. A team can only insert claims that the host has assigned to it.
             CREATE FUNCTION coordination.budgets_of_claim(of_claim uuid, of_epoch bigint)
-                RETURNS TABLE (run_id uuid, step_id text, attempt integer, agent_type text, tenant text, ids text[]) LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+                RETURNS TABLE (run_id uuid, step_id text, attempt integer, agent_type text, tenant text, ids text[]) LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+                SET enable_seqscan = on AS $$
             BEGIN
                 RETURN QUERY
                 SELECT c.run_id, c.step_id::text, c.attempt, c.agent_type::text, c.tenant,
@@ -122,11 +123,14 @@ internal sealed class Budgets : Migration
             -- Reserves a call's estimate in all its enforcing budgets or in none. It returns no row if the call may be made. BudgetRules.Judge is the same rule for SQLite.
             CREATE FUNCTION coordination.charge(of_claim uuid, of_epoch bigint, of_key text, of_model text, usd bigint, tokens bigint, most_usd bigint, most_tokens bigint)
                 RETURNS TABLE (verdict text, budget_id text, limit_usd bigint, limit_tokens bigint, spent_usd bigint, spent_tokens bigint, period_end timestamptz, unknown_calls bigint)
-                LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+                LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+                -- Planning each call would cost more than executing it, and a plan made for empty tables must still use their indexes.
+                SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
             DECLARE
                 claim record;
                 covering text[];
                 any_strict boolean;
+                first_end timestamptz;
                 moment timestamptz;
                 refusal record;
             BEGIN
@@ -146,8 +150,8 @@ internal sealed class Budgets : Migration
                 END IF;
 
                 -- Every writer locks budgets in this order. The later statements see what the previous holder has committed.
-                SELECT array_agg(l.id), bool_or(l.is_strict) INTO covering, any_strict
-                FROM (SELECT b.id, b.is_strict FROM coordination.budget b WHERE b.id = ANY (claim.ids) AND b.mode <> 'warn' ORDER BY b.id FOR UPDATE) AS l;
+                SELECT array_agg(l.id), bool_or(l.is_strict), min(l.period_end) INTO covering, any_strict, first_end
+                FROM (SELECT b.id, b.is_strict, b.period_end FROM coordination.budget b WHERE b.id = ANY (claim.ids) AND b.mode <> 'warn' ORDER BY b.id FOR UPDATE) AS l;
                 IF covering IS NULL THEN
                     RETURN;
                 ELSIF any_strict THEN
@@ -155,10 +159,12 @@ internal sealed class Budgets : Migration
                     tokens := most_tokens;
                 END IF;
                 moment := clock_timestamp();
-                UPDATE coordination.budget b SET period_start = date_trunc(b.period, moment, 'UTC'),
-                    period_end = (date_trunc(b.period, moment AT TIME ZONE 'UTC') + ('1 ' || b.period)::interval) AT TIME ZONE 'UTC',
-                    spent_usd = 0, spent_tokens = 0, reserved_usd = 0, reserved_tokens = 0, unknown_calls = 0, revision = b.revision + 1
-                WHERE b.id = ANY (covering) AND b.period_end <= moment;
+                IF first_end <= moment THEN
+                    UPDATE coordination.budget b SET period_start = date_trunc(b.period, moment, 'UTC'),
+                        period_end = (date_trunc(b.period, moment AT TIME ZONE 'UTC') + ('1 ' || b.period)::interval) AT TIME ZONE 'UTC',
+                        spent_usd = 0, spent_tokens = 0, reserved_usd = 0, reserved_tokens = 0, unknown_calls = 0, revision = b.revision + 1
+                    WHERE b.id = ANY (covering) AND b.period_end <= moment;
+                END IF;
 
                 SELECT * INTO refusal FROM (SELECT b.*, CASE
                         WHEN b.spent_usd + greatest(usd, 1) > b.limit_usd OR b.spent_tokens + greatest(tokens, CASE WHEN b.limit_tokens = 0 THEN 1 END) > b.limit_tokens THEN b.mode
