@@ -32,7 +32,7 @@ internal sealed class AttemptRunner(
 {
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Starts the attempt. The caller has taken a slot for it; it is released at the end.</summary>
+    /// <summary>Starts the attempt. The caller has taken a slot for it; it is released when the agent has returned.</summary>
     public void Start(AgentRegistration agent, StepClaim claim)
     {
         claim = claim with { AgentOwner = agent.Options.Owner };
@@ -62,7 +62,7 @@ internal sealed class AttemptRunner(
     {
         var (agent, command) = (attempt.Agent, attempt.Claim.Command);
         var started = time.GetTimestamp();
-        var outcome = "lost";
+        var (outcome, isSlotReleased) = ("lost", false);
         Task agentEnds = Task.CompletedTask;
         AttemptOutcome? ended = null;
         using var activity = StepTrace.Start(agent.Type, command, attempt.Claim.Envelope);
@@ -78,6 +78,7 @@ internal sealed class AttemptRunner(
             Failpoint.Hit(Failpoints.EffectDone);
             await feeds.CloseAsync(feed, isComplete: ended is AttemptOutcome.Reply { Answer.Message: Contracts.V1.StepCompleted });
             await progress.CloseAsync();
+            isSlotReleased = ended is AttemptOutcome.Reply && agentEnds.IsCompleted && agent.Slots.TryReleaseBeforeReply();
             outcome = await SettleAsync(attempt, attempt.Cause == StopCause.LeaseLost ? new AttemptOutcome.Fenced() : ended, progress);
         }
         catch (Exception exception)
@@ -100,18 +101,30 @@ internal sealed class AttemptRunner(
                 outcome,
                 time.GetElapsedTime(started).TotalMilliseconds
             );
-            // An agent that ignores its token keeps its slot until it is really over.
-            var hanging = agentEnds.IsCompleted ? 0 : 1;
-            agent.Slots.Hang(hanging);
-            _ = agentEnds.ContinueWith(
-                _ =>
-                {
-                    agent.Slots.Hang(-hanging);
-                    agent.Slots.Release();
-                },
-                TaskScheduler.Default
-            );
+            if (isSlotReleased)
+            {
+                agent.Slots.Replied();
+            }
+            else
+            {
+                ReleaseSlot(agent.Slots, agentEnds);
+            }
         }
+    }
+
+    /// <summary>An agent that ignores its token keeps its slot until it returns.</summary>
+    private static void ReleaseSlot(Slots slots, Task agentEnds)
+    {
+        var hanging = agentEnds.IsCompleted ? 0 : 1;
+        slots.Hang(hanging);
+        _ = agentEnds.ContinueWith(
+            _ =>
+            {
+                slots.Hang(-hanging);
+                slots.Release();
+            },
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Stores the outcome in the claim, and returns its name for metrics and logs.</summary>

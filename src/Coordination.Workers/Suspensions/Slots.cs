@@ -10,6 +10,7 @@ internal sealed class Slots(int count) : IDisposable
     /// <summary>How many slots each backend lets the agent type occupy, and how many are withheld for that reason.</summary>
     private readonly Dictionary<string, int> caps = new(StringComparer.Ordinal);
     private int withheld;
+    private int replying;
 
     public int Count { get; } = count;
 
@@ -78,6 +79,24 @@ internal sealed class Slots(int count) : IDisposable
             }
         }
     }
+
+    /// <summary>
+    /// Releases the slot of an attempt whose agent has returned, so that the next attempt's claim can share a commit with its reply. It refuses if as many
+    /// replies as there are slots are uncommitted. After it returns true, the caller calls <see cref="Replied"/> instead of <see cref="Release"/>.
+    /// </summary>
+    public bool TryReleaseBeforeReply()
+    {
+        if (Interlocked.Increment(ref replying) > Count)
+        {
+            Replied();
+            return false;
+        }
+
+        Release();
+        return true;
+    }
+
+    public void Replied() => Interlocked.Decrement(ref replying);
 
     /// <summary>Lets only so many more steps start than run now, which may be negative, but at least one run. Null ends this backend's throttle.</summary>
     public void Throttle(string backend, int? more)

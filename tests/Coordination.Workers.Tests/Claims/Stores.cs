@@ -1,3 +1,4 @@
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -73,6 +74,34 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
         await journal.CommitAsync(ct);
 
         (await renewing).Select(claim => claim.Id).Order().ShouldBe(ids);
+    }
+
+    [Fact]
+    public async Task A_slot_is_free_while_its_reply_commits_unless_as_many_replies_as_slots_are_uncommitted()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var node = await WorkerNode.CreateAsync(
+            UseStore,
+            "a",
+            options => options.LeaseTtl = TimeSpan.FromMinutes(5),
+            agent => agent.Concurrency = 1
+        );
+        var slots = node.Agent.Slots;
+        await using var blocker = node.Units.Create();
+        await blocker.QueryAsync(new Statement("LOCK TABLE coordination.outbox IN SHARE MODE"), _ => 1, ct);
+        var (first, second) = (WorkerNode.Order("one"), WorkerNode.Order("two"));
+
+        await node.DeliverAsync(first);
+        await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.Patience, "the first reply to wait", ct);
+        slots.Free.ShouldBe(1);
+        await node.DeliverAsync(second);
+        await Eventually.Until(async () => await WaitingAsync(node) == 2, WorkerNode.Patience, "the second reply to wait", ct);
+        slots.Free.ShouldBe(0);
+        await blocker.CommitAsync(ct);
+
+        await node.AnswerAsync<StepCompleted>(first.RunId);
+        await node.AnswerAsync<StepCompleted>(second.RunId);
+        await Eventually.Until(() => node.Get<RunningAttempts>().Count == 0 && slots.Free == 1, WorkerNode.Patience, "a free slot", ct);
     }
 
     private static async Task<long> WaitingAsync(WorkerNode node) =>
