@@ -29,6 +29,8 @@ internal sealed class SqliteDialect : SqlDialect
 
     public override string AnyOf(string column, string parameter) => $"{column} IN (SELECT value FROM json_each({parameter}))";
 
+    internal override string Keys(string parameter) => $"(SELECT value AS id FROM json_each({parameter}))";
+
     // A file that cannot be written is noticed when the process starts.
     internal override string IsReadOnly => "FALSE";
 

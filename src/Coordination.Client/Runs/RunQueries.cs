@@ -15,6 +15,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
     private readonly string rejections = units.Dialect.Table("own_rejection");
+    private readonly KeyedRead<Earlier> earlier = Earlier.Query(units.Dialect);
 
     /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
     public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
@@ -89,19 +90,35 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         ICallerTransaction? within = null
     )
     {
-        var query = new Statement(
-            $"""
-            SELECT plan_hash, NULL FROM {runs} WHERE run_id = @run
-            UNION ALL SELECT NULL, max(at) FROM {rejections} WHERE run_id = @run
-            """,
-            ("run", runId, ColumnKind.Uuid)
-        );
-        (string? Hash, DateTimeOffset? RefusedAt) ReadEarlier(DbDataReader row) =>
-            (Text(row, 0), row.IsDBNull(1) ? null : sql.ReadTime(row, 1));
-        var rows = await IfHostedAsync(async () =>
-            await (within?.QueryAsync(query, ReadEarlier, cancellationToken) ?? units.QueryAsync(query, ReadEarlier, cancellationToken))
-        );
-        return (rows?.FirstOrDefault(row => row.Hash is not null).Hash, rows?.FirstOrDefault(row => row.RefusedAt is not null).RefusedAt);
+        var found = await IfHostedAsync(() => within is null ? LoadAsync().WaitAsync(cancellationToken) : QueryAsync(within));
+        return (found?.PlanHash, found?.RefusedAt);
+
+        // Concurrent submissions share one query. Separate queries would make the pool open a connection for each.
+        async Task<Earlier?> LoadAsync()
+        {
+            await using var work = units.Create();
+            return await work.LoadAsync(earlier, runId, cancellationToken);
+        }
+
+        async Task<Earlier?> QueryAsync(ICallerTransaction transaction) =>
+            (await transaction.QueryAsync(new Statement(earlier.Locked, ("id", runId, ColumnKind.Uuid)), earlier.Read, cancellationToken))[
+                0
+            ];
+    }
+
+    private sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt)
+    {
+        public static KeyedRead<Earlier> Query(SqlDialect sql)
+        {
+            string Columns(string id) =>
+                $"{id}, (SELECT max(plan_hash) FROM {sql.Table("own_run")} WHERE run_id = {id}), "
+                + $"(SELECT max(at) FROM {sql.Table("own_rejection")} WHERE run_id = {id})";
+            return new KeyedRead<Earlier>(
+                $"SELECT {Columns("k.id")} FROM {sql.Keys("@ids")} AS k",
+                $"SELECT {Columns("@id")}",
+                row => new Earlier(Text(row, 1), row.IsDBNull(2) ? null : sql.ReadTime(row, 2))
+            );
+        }
     }
 
     /// <summary>Returns the dead-lettered submissions of those given runs that never started.</summary>

@@ -49,7 +49,7 @@ internal sealed class SagaMap<TSaga>
             $"UPDATE {table} AS t SET {string.Join(", ", changing.Where(c => c.Property != "CorrelationId").Select(c => $"{c.Name} = {c.ManyValue}"))} "
             + $"FROM {{rows}} WHERE t.{Key} = r.\"{Key}\" AND t.{version.Name} = r.\"expected_version\"";
         deleteMany = $"DELETE FROM {table} AS t USING {{rows}} WHERE t.{Key} = r.\"id\" AND t.{version.Name} = r.\"expected_version\"";
-        var all = $"SELECT {string.Join(", ", columns.Select(c => c.Name))} FROM {table} WHERE {dialect.AnyOf(Key, "@ids")}";
+        var all = $"SELECT {string.Join(", ", columns.Select(c => c.Name))} FROM {table} WHERE {Key} IN {dialect.Keys("@ids")}";
         Row = new KeyedRead<TSaga>(all, $"{select} {dialect.ForUpdate}".TrimEnd(), Read) { Copy = Copy };
     }
 

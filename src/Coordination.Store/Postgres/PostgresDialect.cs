@@ -28,6 +28,9 @@ internal sealed class PostgresDialect(bool isEmbedded, string? role = null) : Sq
 
     public override string AnyOf(string column, string parameter) => $"{column} = ANY({parameter})";
 
+    // With ANY, the server plans every execution again, because its generic plan assumes ten keys. A limit that it cannot evaluate makes it assume one.
+    internal override string Keys(string parameter) => $"(SELECT id FROM unnest({parameter}) AS id LIMIT (SELECT CAST(NULL AS bigint)))";
+
     internal override string DeleteSome(string table, string condition) =>
         $"DELETE FROM {table} WHERE ctid = ANY(ARRAY(SELECT ctid FROM {table} WHERE {condition} LIMIT @limit FOR UPDATE SKIP LOCKED))";
 

@@ -4,7 +4,7 @@ using NpgsqlTypes;
 namespace Coordination.Store;
 
 /// <summary>
-/// Group commit and batched reads. Units of work proceed immediately if a lane is free; those that wait for a lane share a round trip and a transaction.
+/// Group commit and batched reads. A unit of work proceeds immediately if no batch is running; those that wait for one share a round trip and a transaction.
 /// 1. The rows that the current messages need are read with one query per table, without locks.
 /// 2. The units commit in one batch, which is one transaction: inbox rows, merged statements of identical text, and outbox rows.
 /// 3. If anything fails (a duplicate, a version conflict, an invalid value), nothing is committed, and the group is bisected until
@@ -24,11 +24,18 @@ internal sealed class PostgresGroups
         Reads = new Gatherer<RowRequest>(
             options.CommitLanes,
             options.MostInCommit,
+            clock,
             ReadAsync,
             group => burst!.Run(group, request => request.Complete(), Reads)
         );
-        Commits = new Gatherer<CommitRequest>(options.CommitLanes, options.MostInCommit, CommitAsync, group => Tell(group, Commits!));
-        Unhurried = new Gatherer<CommitRequest>(1, options.MostInCommit, CommitAsync, group => Tell(group, Unhurried!));
+        Commits = new Gatherer<CommitRequest>(
+            options.CommitLanes,
+            options.MostInCommit,
+            clock,
+            CommitAsync,
+            group => Tell(group, Commits!)
+        );
+        Unhurried = new Gatherer<CommitRequest>(1, options.MostInCommit, clock, CommitAsync, group => Tell(group, Unhurried!));
         burst = new Burst([Reads, Commits], clock);
     }
 
@@ -54,9 +61,9 @@ internal sealed class PostgresGroups
         {
             await ReadTablesAsync(tables).ConfigureAwait(false);
         }
-        catch (PostgresException) when (tables.Count > 1)
+        catch (PostgresException refusal) when (tables.Count > 1 || refusal.SqlState == PostgresErrorCodes.DeadlockDetected)
         {
-            // One table cannot be read. Read each separately, so that requests for the others succeed.
+            // One table cannot be read, or the read lost a deadlock to a schema change. Read each separately, so that requests for the others succeed.
             foreach (var table in tables)
             {
                 try

@@ -52,7 +52,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
 
         var request = new RowRequest<T>(read, id);
         store.Groups.Reads.Add(request);
-        return await request.Row.ConfigureAwait(false);
+        return await request.Row.OrExplained(Dialect).ConfigureAwait(false);
     }
 
     public void HandOn<T>(KeyedRead<T> read, Guid id, T? row)

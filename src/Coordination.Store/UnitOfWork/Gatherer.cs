@@ -1,21 +1,41 @@
 namespace Coordination.Store;
 
 /// <summary>
-/// Batches items without delaying them: a lane that becomes free takes the waiting items as one batch. Under light load each item is processed
-/// alone and immediately; batches grow with the load.
+/// Batches items: those that arrive while a batch runs form the next one. Under light load each item is processed alone and immediately, and batches
+/// grow with the load. A second batch runs concurrently only if it is large, or if the first is slow, because two small batches cost twice as much as one.
 /// </summary>
 /// <param name="lanes">The maximum number of concurrent batches, at least 1.</param>
 /// <param name="most">The maximum number of items in a batch.</param>
+/// <param name="clock">Times a slow batch.</param>
 /// <param name="run">Processes a batch and records the outcome on each item. It must not throw.</param>
 /// <param name="tell">Notifies the callers, whose continuations may run inline and block. It never runs inside <see cref="Add"/>, so a caller
 /// that adds an item does not wait for other callers.</param>
-internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Task> run, Action<IReadOnlyList<T>>? tell = null) : IHoldable
+internal sealed class Gatherer<T>(
+    int lanes,
+    int most,
+    TimeProvider clock,
+    Func<IReadOnlyList<T>, Task> run,
+    Action<IReadOnlyList<T>>? tell = null
+) : IHoldable
 {
+    /// <summary>A batch of this size is efficient enough to run beside another.</summary>
+    public const int Large = 32;
+
+    /// <summary>A batch that takes this long may be waiting for a lock, so the next does not wait for it.</summary>
+    public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock gate = new();
     private readonly Queue<T> waiting = new();
     private int running;
     private int lent;
     private int holds;
+
+    /// <summary>The latest batch, while it runs.</summary>
+    private List<T>? latest;
+
+    private long latestStart;
+    private ITimer? watch;
+    private bool isWatching;
 
     /// <summary>Returns at once; the group's work may begin on the caller's thread.</summary>
     public void Add(T item)
@@ -23,15 +43,9 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         lock (gate)
         {
             waiting.Enqueue(item);
-            if (holds > 0 || running >= lanes + lent)
-            {
-                return;
-            }
-
-            running++;
         }
 
-        StartLane();
+        Dispatch();
     }
 
     /// <summary>Only collects items until <see cref="Release"/> is called. Use it when items are known to arrive in a burst.</summary>
@@ -45,21 +59,12 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
 
     public void Release()
     {
-        var start = 0;
         lock (gate)
         {
             holds--;
-            if (holds == 0 && waiting.Count > 0)
-            {
-                start = Math.Max(0, Math.Min(lanes + lent - running, 1 + ((waiting.Count - 1) / most)));
-                running += start;
-            }
         }
 
-        for (; start > 0; start--)
-        {
-            StartLane();
-        }
+        Dispatch();
     }
 
     /// <summary>Allows one extra lane until <see cref="TakeBack"/> is called, because a continuation is blocking a lane.</summary>
@@ -68,15 +73,9 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         lock (gate)
         {
             lent++;
-            if (holds > 0 || waiting.Count == 0 || running >= lanes + lent)
-            {
-                return;
-            }
-
-            running++;
         }
 
-        StartLane();
+        Dispatch();
     }
 
     public void TakeBack()
@@ -87,26 +86,50 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
         }
     }
 
-    // Detached, because the lane also processes the items of other callers.
-    private void StartLane() => _ = Detached.Invoke(RunLaneAsync);
-
-    private async Task RunLaneAsync()
+    /// <summary>Starts a lane for each batch that may run now.</summary>
+    private void Dispatch()
     {
         while (Take() is { } group)
         {
-            // Force a yield: the batch may complete synchronously, on the thread that called Add.
-            await run(group).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            tell?.Invoke(group);
+            // Detached, because the lane also processes the items of other callers.
+            _ = Detached.Invoke(() => RunLaneAsync(group));
         }
+    }
+
+    private async Task RunLaneAsync(List<T> group)
+    {
+        // Force a yield: the batch may complete synchronously, on the thread that called Add.
+        await run(group).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (gate)
+        {
+            latest = ReferenceEquals(latest, group) ? null : latest;
+        }
+
+        tell?.Invoke(group);
+        lock (gate)
+        {
+            running--;
+        }
+
+        Dispatch();
     }
 
     private List<T>? Take()
     {
         lock (gate)
         {
-            if (holds > 0 || waiting.Count == 0 || running > lanes + lent)
+            if (holds > 0 || waiting.Count == 0 || running >= lanes + lent)
             {
-                running--;
+                return null;
+            }
+
+            if (
+                latest is not null
+                && waiting.Count < Math.Min(Large, most)
+                && Slow - clock.GetElapsedTime(latestStart) is { Ticks: > 0 } left
+            )
+            {
+                Watch(left);
                 return null;
             }
 
@@ -116,8 +139,31 @@ internal sealed class Gatherer<T>(int lanes, int most, Func<IReadOnlyList<T>, Ta
                 group.Add(item);
             }
 
-            return group;
+            running++;
+            latestStart = clock.GetTimestamp();
+            return latest = group;
         }
+    }
+
+    private void Watch(TimeSpan left)
+    {
+        if (!isWatching)
+        {
+            isWatching = true;
+            watch ??= Detached.Invoke(() => clock.CreateTimer(_ => Elapsed(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+            // Timers count whole milliseconds, and one of zero would fire before the time is over.
+            watch.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private void Elapsed()
+    {
+        lock (gate)
+        {
+            isWatching = false;
+        }
+
+        Dispatch();
     }
 }
 

@@ -46,6 +46,9 @@ public abstract class SqlDialect
     /// </summary>
     public abstract string AnyOf(string column, string parameter);
 
+    /// <summary>A subquery with the array's elements in the column <c>id</c>, for frequent queries by primary key.</summary>
+    internal abstract string Keys(string parameter);
+
     /// <summary>A condition: the text <paramref name="whole"/> contains <paramref name="part"/> as an exact substring.</summary>
     internal abstract string Contains(string whole, string part);
 

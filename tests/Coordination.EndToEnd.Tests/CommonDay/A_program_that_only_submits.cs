@@ -1,3 +1,4 @@
+using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -52,6 +53,46 @@ public sealed class A_program_that_only_submits
             runs.SubmitAsync(Plan.Named("bill").Step("pay", "payer", new Bill("3"), after: ["chek"]), cancellationToken: ct)
         );
         lost.Message.ShouldContain("plan.steps[0].dependsOn[0]: there is no step 'chek'");
+    }
+
+    [Fact]
+    public async Task Checks_concurrent_submissions_with_a_few_connections_and_refuses_only_the_conflicting_ones()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var fleet = await Fleet.StartAsync(ct);
+        await fleet.WorkAsync(Payer.With(new Bank()), "payer");
+        await using var program = new ServiceCollection()
+            .AddCoordinationClient($"{fleet.Database};Pooling=true;Application Name=submitter")
+            .BuildServiceProvider();
+        var runs = program.GetRequiredService<RunClient>();
+        Task<Guid> SubmitAsync(Guid id, string bill) =>
+            runs.SubmitAsync(Plan.Named("bill").Step("pay", "payer", new Bill(bill)), new SubmitOptions { RunId = id }, ct);
+        var used = await SubmitAsync(Guid.CreateVersion7(), "1");
+        await runs.WaitAsync(used, Fleet.Soon, ct);
+        var units = program.GetRequiredService<IUnitOfWorkFactory>();
+        Task<Guid>[] submissions;
+        await using (var blocker = units.Create())
+        {
+            await blocker.QueryAsync(new Statement("LOCK TABLE coordination.run_rejection"), _ => 1, ct);
+            submissions = [.. Enumerable.Range(0, 40).Select(i => SubmitAsync(i % 4 == 0 ? used : Guid.CreateVersion7(), "2"))];
+            await Eventually.Until(async () => await CountAsync("wait_event_type = 'Lock'") >= 2, Fleet.Soon, "the checks to wait", ct);
+        }
+
+        await Should.ThrowAsync<InvalidOperationException>(Task.WhenAll(submissions));
+
+        submissions.Select(one => one.IsFaulted).ShouldBe(Enumerable.Range(0, 40).Select(i => i % 4 == 0));
+        (await CountAsync("TRUE")).ShouldBeLessThanOrEqualTo(6);
+
+        async Task<long> CountAsync(string condition) =>
+            (
+                await units.QueryAsync(
+                    new Statement(
+                        $"SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'submitter' AND {condition}"
+                    ),
+                    row => row.GetInt64(0),
+                    ct
+                )
+            )[0];
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class A_caller_s_context
             $"{local.Value}|{Activity.Current?.OperationName}|{CultureInfo.CurrentCulture.NumberFormat.NegativeSign}"
             + $"|{SynchronizationContext.Current is Blocked}|{TaskScheduler.Current == TaskScheduler.Default}";
         string? inGroup = null;
-        var gatherer = new Gatherer<int>(lanes: 1, most: 1, _ => Task.FromResult(inGroup = Seen()));
+        var gatherer = new Gatherer<int>(lanes: 1, most: 1, TimeProvider.System, _ => Task.FromResult(inGroup = Seen()));
 
         var afterwards = await Task.Factory.StartNew(
             () =>

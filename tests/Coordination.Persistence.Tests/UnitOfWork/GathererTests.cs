@@ -1,4 +1,5 @@
 using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Persistence.Tests.UnitOfWork;
 
@@ -26,6 +27,7 @@ public sealed class A_gatherer
         var gatherer = new Gatherer<int>(
             lanes: 1,
             most: 3,
+            TimeProvider.System,
             group =>
             {
                 groups.Add([.. group]);
@@ -47,6 +49,41 @@ public sealed class A_gatherer
             [2, 3, 4],
             [5, 6],
         ]);
+    }
+
+    [Fact]
+    public void A_small_batch_waits_for_the_running_one_until_that_is_slow()
+    {
+        var (groups, clock) = (new List<int[]>(), new FakeTimeProvider());
+        var gatherer = NeverEnding(groups, clock);
+        gatherer.Add(1);
+        gatherer.Add(2);
+        clock.Advance(Gatherer<int>.Slow / 2);
+        gatherer.Add(3);
+        groups.Count.ShouldBe(1);
+
+        clock.Advance(Gatherer<int>.Slow);
+
+        groups.ShouldBe([
+            [1],
+            [2, 3],
+        ]);
+    }
+
+    [Fact]
+    public void Large_batches_run_concurrently_up_to_the_number_of_lanes()
+    {
+        var (groups, clock) = (new List<int[]>(), new FakeTimeProvider());
+        var gatherer = NeverEnding(groups, clock);
+
+        for (var item = 0; item < 200; item++)
+        {
+            gatherer.Add(item);
+        }
+
+        groups.Select(group => group.Length).ShouldBe([1, Gatherer<int>.Large]);
+        clock.Advance(Gatherer<int>.Slow * 2);
+        groups.Count.ShouldBe(2);
     }
 
     [Fact]
@@ -73,6 +110,7 @@ public sealed class A_gatherer
         var gatherer = new Gatherer<int>(
             lanes: 2,
             most: 16,
+            TimeProvider.System,
             async group =>
             {
                 await Task.Yield();
@@ -129,6 +167,7 @@ public sealed class A_gatherer
         var gatherer = new Gatherer<int>(
             lanes: 1,
             most: 100,
+            TimeProvider.System,
             _ => Task.CompletedTask,
             _ => told.SetResult(returned.Wait(TimeSpan.FromSeconds(10), Ct))
         );
@@ -182,10 +221,23 @@ public sealed class A_gatherer
         }
     }
 
+    private static Gatherer<int> NeverEnding(List<int[]> groups, TimeProvider clock) =>
+        new(
+            lanes: 2,
+            most: 100,
+            clock,
+            group =>
+            {
+                groups.Add([.. group]);
+                return new TaskCompletionSource().Task;
+            }
+        );
+
     private static Gatherer<int> Recording(List<int[]> groups) =>
         new(
             lanes: 1,
             most: 100,
+            TimeProvider.System,
             group =>
             {
                 lock (groups)

@@ -30,6 +30,8 @@ internal sealed class BrokeredDialect : SqlDialect
 
     public override string AnyOf(string column, string parameter) => inner.AnyOf(column, parameter);
 
+    internal override string Keys(string parameter) => inner.Keys(parameter);
+
     internal override string DeleteSome(string table, string condition) => inner.DeleteSome(table, condition);
 
     internal override Statement? Unhurried => inner.Unhurried;
