@@ -45,7 +45,7 @@ internal static class Comparison
                     await StoredRuns.FillAsync(filled!, options.Stored, Console.Error.WriteLine, ct);
                 foreach (var inFlight in options.InFlight)
                 {
-                    var window = await load.MeasureAsync(inFlight, TimeSpan.FromSeconds(1), options.Window, ct);
+                    var window = await load.MeasureAsync(inFlight, TimeSpan.FromSeconds(0.5), options.Window, ct);
                     var images = await running.Rows.ShareOfImagesAsync(window.Log.From, window.Log.To, ct);
                     windows.Add(new Measured(name, inFlight, round, window, window.LogBytes * (1 - images)));
                     Console.Error.WriteLine(

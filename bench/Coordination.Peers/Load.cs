@@ -8,6 +8,7 @@ namespace Coordination.Peers;
 internal sealed class Load(Running contender, int? database) : IDisposable
 {
     public static readonly string Text = new('x', 300);
+    private const double IdleCpuSeconds = 0.08;
     private readonly HttpClient http = new(new SocketsHttpHandler { MaxConnectionsPerServer = SlowModels.InFlight })
     {
         Timeout = TimeSpan.FromMinutes(6),
@@ -18,32 +19,51 @@ internal sealed class Load(Running contender, int? database) : IDisposable
 
     public int Sent { get; private set; }
 
-    public Task WarmUpAsync(CancellationToken ct) => MeasureAsync(64, TimeSpan.FromSeconds(10), TimeSpan.Zero, ct);
+    /// <summary>Calls until the JIT compiler knows the hot methods, and pauses until it has compiled them. Under load it gets too little processor time for that.</summary>
+    public async Task WarmUpAsync(CancellationToken ct)
+    {
+        for (var part = 0; part < 2; part++)
+        {
+            await MeasureAsync(64, TimeSpan.FromSeconds(4), TimeSpan.Zero, ct);
+            for (var (pauses, used) = (0, double.MaxValue); pauses < 24 && used > IdleCpuSeconds; pauses++)
+            {
+                var before = contender.CpuSeconds();
+                await Task.Delay(TimeSpan.FromMilliseconds(250), ct);
+                used = contender.CpuSeconds() - before;
+            }
+        }
+    }
 
-    /// <summary>Calls for a while before and in a window; what ends in the window counts.</summary>
+    /// <summary>
+    /// Calls for a while before and in a window. Latencies are those of the runs that end in it. For the rate and the costs, each run counts with the share of
+    /// its duration that lies in the window, because runs tend to end in waves.
+    /// </summary>
     public async Task<Window> MeasureAsync(int inFlight, TimeSpan settle, TimeSpan window, CancellationToken ct)
     {
-        var (latencies, ending) = (new List<double>(), false);
-        var measuring = false;
+        var (runs, ending) = (new List<(long Start, long End)>(), false);
         var callers = Enumerable.Range(0, inFlight).Select(CallAsync).ToArray();
         await Task.Delay(settle, ct);
         var (commits, log) = await contender.Rows.CountersAsync(ct);
         var busy = Machine.Busy();
         var (program, server) = (contender.CpuSeconds(), ProcessTree.CpuSeconds(database) ?? double.NaN);
-        var clock = Stopwatch.StartNew();
-        Volatile.Write(ref measuring, true);
+        var from = Stopwatch.GetTimestamp();
         await Task.Delay(window, ct);
-        Volatile.Write(ref measuring, false);
-        var seconds = clock.Elapsed.TotalSeconds;
+        var to = Stopwatch.GetTimestamp();
         var processors = Machine.Busy() - busy;
         (program, server) = (contender.CpuSeconds() - program, (ProcessTree.CpuSeconds(database) ?? double.NaN) - server);
         var (commitsAfter, logAfter) = await contender.Rows.CountersAsync(ct);
         Volatile.Write(ref ending, true);
         await Task.WhenAll(callers);
-        double[] sorted = [.. latencies.Order()];
-        double count = Math.Max(1, sorted.Length);
+        double[] sorted =
+        [
+            .. runs.Where(run => run.End >= from && run.End <= to)
+                .Select(run => Stopwatch.GetElapsedTime(run.Start, run.End).TotalMilliseconds)
+                .Order(),
+        ];
+        var done = runs.Sum(run => Math.Max(0.0, Math.Min(run.End, to) - Math.Max(run.Start, from)) / (run.End - run.Start));
+        var count = Math.Max(1, done);
         return new Window(
-            sorted.Length / seconds,
+            done / Stopwatch.GetElapsedTime(from, to).TotalSeconds,
             Percentile.Of(sorted, 0.5),
             Percentile.Of(sorted, 0.95),
             Percentile.Of(sorted, 0.99),
@@ -64,11 +84,10 @@ internal sealed class Load(Running contender, int? database) : IDisposable
                 using var answer = await http.PostAsJsonAsync(contender.Address, new { key = Guid.CreateVersion7(), text = Text }, ct);
                 answer.EnsureSuccessStatusCode();
                 await answer.Content.ReadAsByteArrayAsync(ct);
-                lock (latencies)
+                lock (runs)
                 {
                     Sent++;
-                    if (Volatile.Read(ref measuring))
-                        latencies.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+                    runs.Add((started, Stopwatch.GetTimestamp()));
                 }
             }
         }
@@ -88,7 +107,7 @@ internal sealed class Load(Running contender, int? database) : IDisposable
 }
 
 /// <summary>What one window showed; all but the rate and the latencies for each run.</summary>
-/// <param name="PerSecond">Runs that ended.</param>
+/// <param name="PerSecond">Runs a second.</param>
 /// <param name="P50">Milliseconds, as are the next two.</param>
 /// <param name="P95">One in twenty took longer.</param>
 /// <param name="P99">One in a hundred took longer.</param>

@@ -20,7 +20,7 @@ internal sealed record Options(Subject Subject, int Rounds, TimeSpan Window, int
                bench/peers.sh teams|waiting [--rounds N] [--seconds N]
 
           --rounds N      each measures every case once (default 3; 5 for teams and waiting)
-          --seconds N     how long a case is measured in a round (default 4; 8 for teams and waiting)
+          --seconds N     how long a case is measured in a round (default 3; 8 for teams and waiting)
           --in-flight     callers at the same time (default 1,64; 200,2000 for models)
           --contenders    of coordination-apart, coordination-apart-default, coordination, coordination-effect, coordination-model,
                           restate-calls, restate-inside, dbos (default: all)
@@ -44,7 +44,7 @@ internal sealed record Options(Subject Subject, int Rounds, TimeSpan Window, int
             ["--minutes", ..] => (Subject.Memory, 0),
             _ => (Subject.Peers, 0),
         };
-        var (rounds, seconds) = subject == Subject.Peers ? (3, 4) : (5, 8);
+        var (rounds, seconds) = subject == Subject.Peers ? (3, 3) : (5, 8);
         var (stored, minutes) = (0, 0);
         int[] levels = subject == Subject.Models ? [200, SlowModels.InFlight] : [1, 64];
         var names = Contender.All.Where(one => !one.HasStored).Select(one => one.Name).ToArray();

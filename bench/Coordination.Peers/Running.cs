@@ -11,6 +11,7 @@ namespace Coordination.Peers;
 internal sealed class Running : IAsyncDisposable
 {
     private const int ConcurrencyApart = 256;
+    private const string SpinLimit = "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit";
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
     private readonly List<Process> processes = [];
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-peer-");
@@ -63,8 +64,9 @@ internal sealed class Running : IAsyncDisposable
                 // Within a process, a result shares its step's commit only while a slot is free: twice as many slots as callers.
                 ["PEER_CONCURRENCY"] = "512",
                 ["PEER_BROKER"] = (await rabbit.NewVirtualHostAsync(ct)).AbsoluteUri,
-                // As for all: ten seconds of warm-up are enough then.
+                // Profile-guided recompilation would outlast the warm-up.
                 ["DOTNET_TieredPGO"] = "0",
+                [SpinLimit] = "0",
                 ["NODE_ENV"] = "production",
                 ["RESTATE_LOGGING"] = "ERROR",
             };
@@ -94,7 +96,7 @@ internal sealed class Running : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts our host and then our workers, a process each. A null concurrency leaves the defaults.</summary>
+    /// <summary>Starts our host and then our workers, a process each. A null concurrency leaves all settings at their defaults.</summary>
     public static async Task<Running> StartAsync(
         Installation installation,
         PostgresServer postgres,
@@ -136,6 +138,7 @@ internal sealed class Running : IAsyncDisposable
                     ["PEER_CONCURRENCY"] = $"{concurrency}",
                     ["PEER_BROKER"] = login.Broker,
                     ["DOTNET_TieredPGO"] = "0",
+                    [SpinLimit] = concurrency is null ? "" : "0",
                 },
                 ct
             );
@@ -218,8 +221,12 @@ internal sealed class Running : IAsyncDisposable
         };
         // A process of .NET that is killed would leave the sockets of its diagnostics behind.
         info.Environment["DOTNET_EnableDiagnostics"] = "0";
+        // An empty value selects the default, whatever the caller's environment says.
         foreach (var (name, value) in environment)
-            info.Environment[name] = value;
+            if (value.Length == 0)
+                info.Environment.Remove(name);
+            else
+                info.Environment[name] = value;
         return Process.Start(info)!;
     }
 
