@@ -3,8 +3,8 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 project=$root/bench/Coordination.Peers
-dotnet build "$project" -c Release --nologo -v quiet >&2
 built=$root/artifacts/bin/Coordination.Peers/release
+[ "${1:-}" = --help ] && [ -x "$built/Coordination.Peers" ] || dotnet build "$project" -c Release --nologo -v quiet >&2
 case ${1:-} in
 teams | waiting | models | --minutes | --help) ;;
 *)
