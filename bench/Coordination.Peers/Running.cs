@@ -64,8 +64,6 @@ internal sealed class Running : IAsyncDisposable
                 // Within a process, a result shares its step's commit only while a slot is free: twice as many slots as callers.
                 ["PEER_CONCURRENCY"] = "512",
                 ["PEER_BROKER"] = (await rabbit.NewVirtualHostAsync(ct)).AbsoluteUri,
-                // Profile-guided recompilation would outlast the warm-up.
-                ["DOTNET_TieredPGO"] = "0",
                 [SpinLimit] = "0",
                 ["NODE_ENV"] = "production",
                 ["RESTATE_LOGGING"] = "ERROR",
@@ -137,7 +135,6 @@ internal sealed class Running : IAsyncDisposable
                     ["PEER_WORK"] = $"{work}",
                     ["PEER_CONCURRENCY"] = $"{concurrency}",
                     ["PEER_BROKER"] = login.Broker,
-                    ["DOTNET_TieredPGO"] = "0",
                     [SpinLimit] = concurrency is null ? "" : "0",
                 },
                 ct
@@ -221,6 +218,9 @@ internal sealed class Running : IAsyncDisposable
         };
         // A process of .NET that is killed would leave the sockets of its diagnostics behind.
         info.Environment["DOTNET_EnableDiagnostics"] = "0";
+        // Otherwise the JIT compiler would go on optimizing long after the warm-up.
+        info.Environment["DOTNET_TieredPGO"] = "0";
+        info.Environment["DOTNET_TC_CallCountingDelayMs"] = "0";
         // An empty value selects the default, whatever the caller's environment says.
         foreach (var (name, value) in environment)
             if (value.Length == 0)
