@@ -20,7 +20,7 @@ internal sealed record Contender(string Name, string What, string? Server, strin
     /// <summary>Our host and our agent are separate processes.</summary>
     public bool IsApart { get; init; }
 
-    /// <summary>Our <c>Concurrency</c> settings and the thread pool are left at their defaults.</summary>
+    /// <summary>Our <c>Concurrency</c> settings are left at their defaults.</summary>
     public bool HasDefaults { get; init; }
 
     /// <summary>Its database holds finished runs.</summary>

@@ -11,7 +11,6 @@ namespace Coordination.Peers;
 internal sealed class Running : IAsyncDisposable
 {
     private const int ConcurrencyApart = 256;
-    private const string SpinLimit = "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit";
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
     private readonly List<Process> processes = [];
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-peer-");
@@ -64,7 +63,6 @@ internal sealed class Running : IAsyncDisposable
                 // Within a process, a result shares its step's commit only while a slot is free: twice as many slots as callers.
                 ["PEER_CONCURRENCY"] = "512",
                 ["PEER_BROKER"] = (await rabbit.NewVirtualHostAsync(ct)).AbsoluteUri,
-                [SpinLimit] = "0",
                 ["NODE_ENV"] = "production",
                 ["RESTATE_LOGGING"] = "ERROR",
             };
@@ -135,7 +133,6 @@ internal sealed class Running : IAsyncDisposable
                     ["PEER_WORK"] = $"{work}",
                     ["PEER_CONCURRENCY"] = $"{concurrency}",
                     ["PEER_BROKER"] = login.Broker,
-                    [SpinLimit] = concurrency is null ? "" : "0",
                 },
                 ct
             );
@@ -221,12 +218,8 @@ internal sealed class Running : IAsyncDisposable
         // Otherwise the JIT compiler would go on optimizing long after the warm-up.
         info.Environment["DOTNET_TieredPGO"] = "0";
         info.Environment["DOTNET_TC_CallCountingDelayMs"] = "0";
-        // An empty value selects the default, whatever the caller's environment says.
         foreach (var (name, value) in environment)
-            if (value.Length == 0)
-                info.Environment.Remove(name);
-            else
-                info.Environment[name] = value;
+            info.Environment[name] = value;
         return Process.Start(info)!;
     }
 
