@@ -55,7 +55,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
         }
 
         var tail = statement.Text[end..].Trim();
-        // One statement cannot update a row twice, so upserts are merged only where the author says that their rows differ.
+        // One statement cannot update a row twice, so merging upserts is opt-in. If two units of work share a row, bisection separates them.
         if (tail.Length > 0 && !DoNothing().IsMatch(tail) && !(statement.IsAppended && DoUpdate().IsMatch(tail)))
         {
             return null;

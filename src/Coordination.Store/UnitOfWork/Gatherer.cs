@@ -2,7 +2,7 @@ namespace Coordination.Store;
 
 /// <summary>
 /// Batches items: those that arrive while a batch runs form the next one. Under light load each item is processed alone and immediately, and batches
-/// grow with the load. A second batch runs concurrently only if it is large, or if the first is slow, because two small batches cost twice as much as one.
+/// grow with the load. A second batch runs concurrently only if it is large, or if the first is slow, because every batch has a fixed cost.
 /// </summary>
 /// <param name="lanes">The maximum number of concurrent batches, at least 1.</param>
 /// <param name="most">The maximum number of items in a batch.</param>

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Persistence.Migrations.Postgres;
 
 /// <summary>Prices, budgets and the ledger of paid calls. Every installation has this module, so hosts and workers can both rely on them.</summary>
+/// <remarks><c>charge</c> turns sequential scans off. <c>budgets_of_claim</c>, which it calls, turns them on again, because it must scan the teams.</remarks>
 [DbContext(typeof(PostgresMessagingDbContext))]
 [Migration("20261227150000_Budgets")]
 internal sealed class Budgets : Migration
