@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures ballots of five voters beside one durable hop. Starts its own RabbitMQ and PostgreSQL and removes them. See docs/benchmarks.md.
+# Measures ballots of five voters beside one durable hop. Starts its own RabbitMQ and PostgreSQL and removes them. See docs/reference/benchmarks.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 project=$root/bench/Coordination.Ballots

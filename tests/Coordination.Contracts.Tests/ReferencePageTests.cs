@@ -80,7 +80,7 @@ public sealed partial class ReferencePageTests
     [Fact]
     public void The_program_shown_for_other_languages_is_the_one_that_is_tested()
     {
-        var shown = File.ReadAllText(Repository.Path("docs/reference/other-languages.md"));
+        var shown = File.ReadAllText(Repository.Path("docs/guides/other-languages.md"));
 
         shown.ShouldContain(File.ReadAllText(Repository.Path("tests/Coordination.EndToEnd.Tests/Outside/agent.mjs")), Case.Sensitive);
     }

@@ -5,15 +5,15 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Host.Tests;
 
-/// <summary>docs/operating/settings.md, and notifications.md beside it, tell of everything that a host can be told.</summary>
+/// <summary>docs/reference/settings.md and docs/operating/notifications.md tell of everything that a host can be told.</summary>
 public sealed class The_page_about_settings
 {
     [Theory]
     [InlineData("Runs", typeof(RunsOptions))]
     [InlineData("Delivery of messages", typeof(OutboxOptions))]
     [InlineData("Who may send what", typeof(GuardOptions))]
-    [InlineData("Settings", typeof(NoticeSettings), "notifications.md")]
-    public void Names_every_member(string heading, Type options, string page = "settings.md")
+    [InlineData("Settings", typeof(NoticeSettings), "operating/notifications.md")]
+    public void Names_every_member(string heading, Type options, string page = "reference/settings.md")
     {
         var part = Page(page).Split("\n## ").Single(one => one.StartsWith($"{heading}\n", StringComparison.Ordinal));
 
@@ -26,5 +26,5 @@ public sealed class The_page_about_settings
     }
 
     private static string Page(string name, [CallerFilePath] string here = "") =>
-        File.ReadAllText(Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../docs/operating", name)));
+        File.ReadAllText(Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../docs", name)));
 }

@@ -5,7 +5,7 @@ namespace Coordination.Mcp.Server.Tests;
 
 public sealed class The_tools_file : IDisposable
 {
-    private const string Page = "docs/operating/mcp-server.md";
+    private const string Page = "docs/guides/mcp-server.md";
     private const string Plan = """ "plan": { "name": "p", "steps": [{ "id": "s", "agentType": "a" }] } """;
     private readonly string file = Path.GetTempFileName();
 

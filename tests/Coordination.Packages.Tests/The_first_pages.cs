@@ -62,20 +62,20 @@ public sealed partial class The_first_pages : IAsyncDisposable
 
     private async Task FirstAgentAsync(Terminal here)
     {
-        var page = new PageInHand("docs/start.md");
+        var page = new PageInHand("docs/start/first-agent.md");
         page.Next("dotnet pack").ShouldBe(Pack);
         await TypeAsync(here, page.Next("dotnet new console"));
         Write("Greetings/nuget.config", page.File("nuget.config"));
         await TypeAsync(here, page.Next("dotnet add package"));
         var program = page.File("Program.cs");
         Write("Greetings/Program.cs", program);
-        var printed = ManualBlock.Of("docs/start.md").First(block => block.Mark == "text").Text;
+        var printed = ManualBlock.Of("docs/start/first-agent.md").First(block => block.Mark == "text").Text;
         (await TypeAsync(here, "dotnet run")).TrimEnd().ShouldEndWith(printed.TrimEnd());
 
         await HostAsync("Greetings", page.Next("coordination host"));
         var inMemory = program.Split('\n').Single(line => line.Contains("UseInMemory", StringComparison.Ordinal));
         var onServers = ManualBlock
-            .Of("docs/start.md")
+            .Of("docs/start/first-agent.md")
             .Single(block => block.Text.Contains(".UseRabbitMq(", StringComparison.Ordinal))
             .Text;
         Write("Greetings/Program.cs", program.Replace(inMemory, onServers, StringComparison.Ordinal));
@@ -86,7 +86,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
 
     private async Task InstallAsync(Terminal here)
     {
-        var page = new PageInHand("docs/operating/command-line.md");
+        var page = new PageInHand("docs/reference/command-line.md");
         (await TypeAsync(here, page.Next("coordination --version").Replace(Pack, "", StringComparison.Ordinal))).ShouldContain(Feed.Built);
         page.ShouldBeDone();
     }
@@ -118,7 +118,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
 
     private async Task BallotAsync(Terminal here)
     {
-        var page = new PageInHand("docs/ballots-start.md");
+        var page = new PageInHand("docs/start/first-ballot.md");
         Write("consensus.json", page.File("consensus.json"));
         var block = page.Next("coordination host");
         await HostAsync("", block);
@@ -167,7 +167,7 @@ public sealed partial class The_first_pages : IAsyncDisposable
     private static string Settings =>
         string.Concat(
             ManualBlock
-                .Of("docs/start.md")
+                .Of("docs/start/first-agent.md")
                 .SelectMany(block => block.Text.Split('\n'))
                 .Where(line => line.StartsWith("export Coordination__", StringComparison.Ordinal))
                 .Select(line => line + "\n")

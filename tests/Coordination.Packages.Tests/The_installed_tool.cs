@@ -57,7 +57,7 @@ public sealed partial class The_installed_tool(Feed feed)
 
     private static string Hosting() =>
         Checkout
-            .Read("docs/start.md")
+            .Read("docs/start/first-agent.md")
             .Split('\n')
             .Single(line => line.Contains("package Microsoft.Extensions.Hosting", StringComparison.Ordinal));
 

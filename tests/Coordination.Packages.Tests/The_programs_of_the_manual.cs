@@ -7,7 +7,7 @@ namespace Coordination.Packages.Tests;
 public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder folder) : IClassFixture<The_programs_of_the_manual.Folder>
 {
     [Theory]
-    [InlineData("docs/start.md")]
+    [InlineData("docs/start/first-agent.md")]
     [InlineData("docs/reference/store.md")]
     public async Task Print_what_their_page_says(string page)
     {
@@ -18,18 +18,18 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
 
     [Fact]
     public async Task Begin_with_one_that_also_runs_as_a_file_based_app() =>
-        (await folder.RunAsFileAsync("docs/start.md")).ShouldContain("""completed: {"text":"Welcome, Ada."}""");
+        (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("""completed: {"text":"Welcome, Ada."}""");
 
     [Theory]
     [InlineData("System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported")]
     [InlineData("System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault")]
     public async Task Say_what_to_set_when_they_are_built_without(string feature) =>
-        (await Should.ThrowAsync<InvalidOperationException>(folder.RunWithoutAsync("docs/start.md", feature))).Message.ShouldContain(
-            "Set PublishAot and PublishTrimmed to false"
-        );
+        (
+            await Should.ThrowAsync<InvalidOperationException>(folder.RunWithoutAsync("docs/start/first-agent.md", feature))
+        ).Message.ShouldContain("Set PublishAot and PublishTrimmed to false");
 
     [Fact]
-    public void Are_built() => folder.Pages.ShouldContain("docs/ballots-start.md");
+    public void Are_built() => folder.Pages.ShouldContain("docs/start/first-ballot.md");
 
     /// <summary>All of them side by side: one build takes less than one for each.</summary>
     public sealed class Folder(Feed feed) : IAsyncLifetime

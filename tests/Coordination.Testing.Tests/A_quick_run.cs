@@ -15,7 +15,7 @@ public sealed class A_quick_run
     [InlineData("tests/Coordination.Sagas.Tests/Runs/RunEndingTests.cs", "Sagas")]
     [InlineData("test.sh", "Testing")]
     [InlineData("src/Coordination.Monitor/web/src/main.tsx", "")]
-    [InlineData("docs/start.md", "")]
+    [InlineData("docs/start/first-agent.md", "")]
     public void Runs_the_tests_of_the_project_that_a_changed_file_is_in(string file, string programs) =>
         Names(AffectedTests.OfFile(file, Programs)).ShouldBe(programs);
 

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>"Reject, revise, review again" of docs/human-in-the-loop.md, in one process on SQLite.</summary>
+/// <summary>"Reject, revise, review again" of docs/guides/human-in-the-loop.md, in one process on SQLite.</summary>
 public sealed class A_draft_under_review : IDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The agent that README.md shows, and the run of it that docs/testing.md shows.</summary>
+/// <summary>The agent that README.md shows, and the run of it that docs/guides/testing.md shows.</summary>
 public sealed class The_agent_of_the_readme : IDisposable
 {
     private static readonly Complaint Broken = new("A-17", "The cup arrived broken.");

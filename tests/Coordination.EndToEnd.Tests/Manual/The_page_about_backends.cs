@@ -11,12 +11,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The code of docs/concepts/backends.md and the texts that it quotes, in one process on SQLite.</summary>
+/// <summary>The code of docs/guides/backends.md and the texts that it quotes, in one process on SQLite.</summary>
 public sealed class The_page_about_backends : IAsyncLifetime
 {
     private const string Good = "Order A-17 is on its way.";
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
-    private static readonly string Page = File.ReadAllText(Path.Combine(ManualBlock.Root, "docs/concepts/backends.md"));
+    private static readonly string Page = File.ReadAllText(Path.Combine(ManualBlock.Root, "docs/guides/backends.md"));
     private static readonly Letter Question = new("A-17");
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("backends-");
     private readonly World world = new();

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The code of docs/concepts/budgets.md, in one process on SQLite. Each model call costs $1.</summary>
+/// <summary>The code of docs/guides/budgets.md, in one process on SQLite. Each model call costs $1.</summary>
 public sealed class The_page_about_budgets : IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
@@ -107,7 +107,7 @@ public sealed class The_page_about_budgets : IAsyncLifetime
 
         var line = $"{run.Cost.Own} by itself, {run.Cost.Total} with its child runs and votes";
         line.ShouldBe("$1.00 by itself, $3.00 with its child runs and votes");
-        var query = ManualBlock.Of("docs/concepts/budgets.md").Single(block => block.Mark == "sql").Text;
+        var query = ManualBlock.Of("docs/guides/budgets.md").Single(block => block.Mark == "sql").Text;
         var statement = new Statement(query.Replace("coordination.", "", StringComparison.Ordinal));
         var database = host.Services.GetRequiredService<IUnitOfWorkFactory>();
         await Eventually.Until(

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.EndToEnd.Tests.Manual;
 
-/// <summary>The code of docs/locks.md, in one process on SQLite.</summary>
+/// <summary>The code of docs/guides/locks.md, in one process on SQLite.</summary>
 public sealed class The_page_about_locks : IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
@@ -57,7 +57,7 @@ public sealed class The_page_about_locks : IAsyncLifetime
             )
             .Locks("ledger/{/from}", "ledger/{/to}");
         var json = JsonSerializer.Deserialize<RunPlan>(
-            ManualBlock.Of("docs/locks.md").Single(block => block.Mark == "json plan").Text,
+            ManualBlock.Of("docs/guides/locks.md").Single(block => block.Mark == "json plan").Text,
             JsonSerializerOptions.Web
         )!;
 

@@ -49,7 +49,7 @@ public sealed partial class Site : IAsyncLifetime
             Directory.CreateSymbolicLink(PathOf(name), Path.Combine(ManualBlock.Root, name));
         Write("stricter.json", """{ "rule": "weighted", "threshold": "2/3", "diversity": 2 }""");
         // Voters and policies as the first page about ballots has them.
-        Write("consensus.json", ManualBlock.Of("docs/ballots-start.md").First(block => block.Mark == "json").Text);
+        Write("consensus.json", ManualBlock.Of("docs/start/first-ballot.md").First(block => block.Mark == "json").Text);
         environment["Coordination__Broker"] = broker.ToString();
         environment["Coordination__Database"] = database;
         environment["Coordination__Urls"] = url;

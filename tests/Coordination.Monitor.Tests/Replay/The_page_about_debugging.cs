@@ -35,7 +35,7 @@ public sealed class The_page_about_debugging(Recorder recorder) : IClassFixture<
         (difference.Call, difference.Path, difference.Actual).ShouldBe(("refund@1", "cents", "4990"));
 
         bank.ShouldBe([49_900]);
-        var page = await File.ReadAllTextAsync(Path.GetFullPath("../../../../docs/debugging.md", Here()), cancellationToken);
+        var page = await File.ReadAllTextAsync(Path.GetFullPath("../../../../docs/guides/debugging.md", Here()), cancellationToken);
         var code = Squeezed(await File.ReadAllTextAsync(Here(), cancellationToken));
         page.ShouldContain(difference.Message);
         page.Split("```csharp\n")[1..].Select(rest => Squeezed(rest.Split("```")[0])).ShouldAllBe(block => code.Contains(block));

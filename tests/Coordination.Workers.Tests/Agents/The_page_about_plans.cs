@@ -6,7 +6,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers.Tests.Agents;
 
-/// <summary>docs/reference/plans.md shows one plan twice, every member a plan can have, and plans that can run.</summary>
+/// <summary>docs/guides/plans.md shows one plan twice, every member a plan can have, and plans that can run.</summary>
 public sealed class The_page_about_plans
 {
     private static readonly PlanBuilder[] Shown =
@@ -124,7 +124,7 @@ public sealed class The_page_about_plans
             .Replace(",]", "]", StringComparison.Ordinal);
 
     private static string Page() =>
-        File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "docs", "reference", "plans.md"));
+        File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "docs", "guides", "plans.md"));
 
     private static string Here([CallerFilePath] string here = "") => here;
 }

@@ -6,7 +6,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers.Tests.Calls;
 
-/// <summary>The code of docs/concepts/calls.md, compiled and run; the page shows what stands here.</summary>
+/// <summary>The code of docs/guides/child-runs.md, compiled and run; the page shows what stands here.</summary>
 public sealed partial class The_page_about_calls
 {
     public sealed record Change(IReadOnlyList<string> Files);
@@ -92,7 +92,7 @@ public sealed partial class The_page_about_calls
     {
         var code = Lines(File.ReadAllText(Here()));
         var blocks = CodeBlock()
-            .Matches(File.ReadAllText(Repository.Path("docs/concepts/calls.md")))
+            .Matches(File.ReadAllText(Repository.Path("docs/guides/child-runs.md")))
             .Select(match => match.Groups["code"].Value)
             .ToList();
 

@@ -8,7 +8,7 @@ using OpenAI;
 
 namespace Coordination.Workers.Tests.Effects;
 
-/// <summary>The code of docs/concepts/effects.md and the pages it leads to, compiled and run; they show what stands here.</summary>
+/// <summary>The code of docs/guides/effects.md and the pages it leads to, compiled and run; they show what stands here.</summary>
 public sealed partial class The_page_about_effects
 {
     public sealed record Order(string Id, string Customer, long Cents, string Currency);
@@ -219,7 +219,7 @@ public sealed partial class The_page_about_effects
             string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.Workers.Tests/Effects/{test}.cs"))))
         );
         var blocks = pages
-            .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/concepts/{page}.md"))))
+            .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/guides/{page}.md"))))
             .Select(match => match.Groups["code"].Value)
             .ToList();
         blocks.Count.ShouldBeGreaterThan(7);
