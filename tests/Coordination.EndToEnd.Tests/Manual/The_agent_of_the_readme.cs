@@ -14,26 +14,44 @@ public sealed class The_agent_of_the_readme : IDisposable
 {
     private static readonly Complaint Broken = new("A-17", "The cup arrived broken.");
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("readme-");
+    private readonly FakeShop shop = new();
 
     public sealed record Complaint(string Order, string Text);
 
-    public sealed record Refund([property: Range(1, 10_000)] int Cents);
+    public sealed record Refund([property: Range(0, int.MaxValue)] int Cents);
 
-    public sealed class RefundAgent(IChatClient model, IBank bank) : IAgent<Complaint, Refund>
+    public sealed class RefundAgent(IChatClient model, IShop shop, IBank bank) : IAgent<Complaint, Refund>
     {
         public async Task<Refund> ExecuteAsync(Complaint complaint, AgentContext context, CancellationToken cancellationToken)
         {
+            var order = complaint.Order;
+            var total = await context.Read("total", new { order }, token => shop.GetTotalCentsAsync(order, token));
             // The answer is validated and recorded. After a crash, the next attempt reads it from the journal.
-            var refund = await context.Ask<Refund>(model, [new(ChatRole.User, $"What do we refund? {complaint.Text}")]);
+            var proposal = await context.Ask<Refund>(
+                model,
+                [
+                    new(ChatRole.System, $"Propose a refund for this complaint. The order cost {total} cents."),
+                    new(ChatRole.User, complaint.Text),
+                ]
+            );
+            // A customer can talk a model into any amount, so code caps it and a person approves large ones.
+            var cents = Math.Min(proposal.Cents, total);
+            if (cents == 0 || (cents > 2_000 && !context.AskPerson<bool>($"pay-{cents}", $"Refund {cents} cents for {order}?")))
+                return new Refund(0);
             // Every attempt uses the same idempotency key, so a bank that honors the key pays once.
             await context.Effect(
                 "refund",
                 EffectClass.Keyed,
-                refund,
-                (key, token) => bank.RefundAsync(key, complaint.Order, refund.Cents, token)
+                new { order, cents },
+                (key, token) => bank.RefundAsync(key, order, cents, token)
             );
-            return refund;
+            return new Refund(cents);
         }
+    }
+
+    public interface IShop
+    {
+        Task<int> GetTotalCentsAsync(string order, CancellationToken cancellationToken);
     }
 
     public interface IBank
@@ -50,7 +68,11 @@ public sealed class The_agent_of_the_readme : IDisposable
         builder.Logging.ClearProviders();
 
         builder.Services.AddCoordination(c => c.UseInMemory().UseSqlite(file).AddRuns(o => o.Loops = LoopPolicy.Hold));
-        builder.Services.AddSingleton<IChatClient>(model).AddSingleton<IBank>(bank).AddAgent<RefundAgent>("refund");
+        builder
+            .Services.AddSingleton<IChatClient>(model)
+            .AddSingleton<IShop>(shop)
+            .AddSingleton<IBank>(bank)
+            .AddAgent<RefundAgent>("refund");
         using var host = builder.Build();
         await host.StartAsync(ct);
 
@@ -68,9 +90,11 @@ public sealed class The_agent_of_the_readme : IDisposable
     {
         using var model = new FakeModel("""{"cents":900}""");
         var (bank, first) = (new FakeBank(), new TestAgentContext());
-        var refund = await new RefundAgent(model, bank).ExecuteAsync(Broken, first, CancellationToken.None);
+        var refund = await new RefundAgent(model, shop, bank).ExecuteAsync(Broken, first, CancellationToken.None);
 
-        (await new RefundAgent(model, bank).ExecuteAsync(Broken, await first.NextAttemptAsync(), CancellationToken.None)).ShouldBe(refund);
+        (await new RefundAgent(model, shop, bank).ExecuteAsync(Broken, await first.NextAttemptAsync(), CancellationToken.None)).ShouldBe(
+            refund
+        );
 
         (model.Prompts.Count, bank.Calls.Count).ShouldBe((1, 1));
     }
@@ -81,30 +105,68 @@ public sealed class The_agent_of_the_readme : IDisposable
         using var model = new FakeModel("""{"cents":900}""");
         var bank = new FakeBank { LosesFirstResponse = true };
 
-        await new RefundAgent(model, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None);
+        await new RefundAgent(model, shop, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None);
 
         bank.Calls.Count.ShouldBe(2);
         bank.Calls.Distinct().ShouldHaveSingleItem();
     }
 
     [Fact]
-    public async Task Pays_no_amount_outside_the_range()
+    public async Task Pays_no_negative_amount()
     {
-        using var model = new FakeModel("""{"cents":10001}""", """{"cents":10001}""");
+        using var model = new FakeModel("""{"cents":-1}""", """{"cents":-1}""");
         var bank = new FakeBank();
 
         var failure = await Should.ThrowAsync<EffectFailure>(
-            new RefundAgent(model, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None)
+            new RefundAgent(model, shop, bank).ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None)
         );
 
         failure.Code.ShouldBe(ReasonCode.QualityRejected);
         bank.Calls.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2_000)]
+    public async Task Pays_at_most_the_total_that_the_shop_reports(int total)
+    {
+        using var model = new FakeModel("""{"cents":900000}""");
+        var bank = new FakeBank();
+        var agent = new RefundAgent(model, new FakeShop(total), bank);
+
+        var refund = await agent.ExecuteAsync(Broken, new TestAgentContext(), CancellationToken.None);
+
+        refund.Cents.ShouldBe(total);
+        bank.Calls.Select(call => call.Cents).ShouldBe(total == 0 ? [] : [total]);
+        model.Prompts.ShouldHaveSingleItem().ShouldBe(Broken.Text);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Pays_above_the_threshold_only_after_approval(bool isApproved)
+    {
+        using var model = new FakeModel("""{"cents":900000}""");
+        var (bank, first) = (new FakeBank(), new TestAgentContext());
+        var agent = new RefundAgent(model, new FakeShop(2_001), bank);
+        await Should.ThrowAsync<InputRequiredException>(agent.ExecuteAsync(Broken, first, CancellationToken.None));
+        first.Question.ShouldNotBeNull().QuestionId.ShouldBe("pay-2001");
+        bank.Calls.ShouldBeEmpty();
+
+        await agent.ExecuteAsync(Broken, await first.NextAttemptAsync("pay-2001", isApproved), CancellationToken.None);
+
+        bank.Calls.Select(call => call.Cents).ShouldBe(isApproved ? [2_001] : []);
+    }
+
     public void Dispose()
     {
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         folder.Delete(recursive: true);
+    }
+
+    private sealed class FakeShop(int total = 4_200) : IShop
+    {
+        public Task<int> GetTotalCentsAsync(string order, CancellationToken cancellationToken) => Task.FromResult(total);
     }
 
     private sealed class FakeBank : IBank
