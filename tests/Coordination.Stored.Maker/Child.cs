@@ -1,7 +1,10 @@
+using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
@@ -9,6 +12,9 @@ namespace Coordination.Compatibility.Tests.Stored;
 internal static class Child
 {
     public const string Ready = "ready";
+
+    /// <summary>The input line that starts the work of <see cref="WaitSeeds.BeforeDeploymentAsync"/>.</summary>
+    public const string BeforeDeployment = "before-deployment";
 
     /// <param name="parts">What it holds. The one with the services submits the work.</param>
     /// <param name="place">Its folder.</param>
@@ -42,14 +48,30 @@ internal static class Child
                 TimeSpan.FromMinutes(2),
                 "the agents"
             );
-            // The line that starts the work. On servers it is the connection string of the team that submits.
-            var submitter = Console.ReadLine()!;
-            using var seeds = new Seeds(app, place.Pace);
-            await seeds.SowAsync();
-            if (servers is not [])
-                await seeds.SowOnServersAsync(submitter);
-            seeds.Work.Write(place.Work);
-            Console.WriteLine(Ready);
+            await using DbConnection connection = servers is []
+                ? new SqliteConnection($"Data Source={place.Database}")
+                : new NpgsqlConnection(servers[1]);
+            await connection.OpenAsync();
+            while (Console.ReadLine() is { } line)
+            {
+                using var seeds = new Seeds(app, place.Pace);
+                var waits = new WaitSeeds(app, place, connection, seeds.Work.Waits);
+                if (line == BeforeDeployment)
+                {
+                    await waits.BeforeDeploymentAsync();
+                }
+                else
+                {
+                    seeds.Work.Waits.AddRange(StoredWork.Read(place.Work).Waits);
+                    await seeds.SowAsync();
+                    // On servers the line is the connection string of the team that submits.
+                    if (servers is not [])
+                        await seeds.SowOnServersAsync(line);
+                    await waits.AfterDeploymentAsync();
+                }
+                seeds.Work.Write(place.Work);
+                Console.WriteLine(Ready);
+            }
         }
         await Task.Delay(Timeout.Infinite);
     }

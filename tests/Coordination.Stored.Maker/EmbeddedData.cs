@@ -10,7 +10,11 @@ internal static class EmbeddedData
     public static async Task MakeAsync(string release, string folder)
     {
         var place = Place.New();
-        var all = await Victim.StartAsync(Part.All, place);
+        var first = await Victim.StartAsync(Part.All, place);
+        await first.TellAsync(Child.BeforeDeployment);
+        await first.UntilReadyAsync();
+        await first.KillAsync();
+        var all = await Victim.StartAsync(Part.All | Part.Redeployed, place);
         await all.TellAsync("sow");
         await all.UntilReadyAsync();
         await all.KillAsync();
@@ -19,8 +23,10 @@ internal static class EmbeddedData
             Release = release,
             StoppedAt = TimeProvider.System.GetUtcNow(),
             Bank = place.Bank.Book,
+            Calls = place.Bank.Calls.Lines,
         };
         await Office.PostAsync(work, "posted", services => services.AddSqliteStore(store => store.Path = place.Database));
+        await Office.ResumeSchedulesAsync(services => services.AddSqliteStore(store => store.Path = place.Database));
         work.Write(Path.Combine(folder, "sqlite.json"));
 
         // One file without its log and without free pages.

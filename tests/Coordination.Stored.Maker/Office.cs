@@ -10,6 +10,22 @@ internal static class Office
 {
     public static async Task PostAsync(StoredWork work, string name, Action<IServiceCollection> store)
     {
+        await using var provider = Open(store);
+        work.Runs[name] = await provider
+            .GetRequiredService<RunClient>()
+            .SubmitAsync(Seeds.PlanOf(new Refund(name, "keyed", "")), new SubmitOptions { Requester = "office" });
+    }
+
+    /// <summary>Resumes two schedules, whose next occurrence no host of the release handles.</summary>
+    public static async Task ResumeSchedulesAsync(Action<IServiceCollection> store)
+    {
+        await using var provider = Open(store);
+        await provider.GetRequiredService<ScheduleClient>().ResumeAsync("running");
+        await provider.GetRequiredService<ScheduleClient>().ResumeAsync("overdue");
+    }
+
+    private static ServiceProvider Open(Action<IServiceCollection> store)
+    {
         var services = new ServiceCollection();
         services.AddLogging();
         store(services);
@@ -22,9 +38,6 @@ internal static class Office
             }
         );
         services.AddSingleton<EnvelopeFactory>().AddRunClient();
-        await using var provider = services.BuildServiceProvider();
-        work.Runs[name] = await provider
-            .GetRequiredService<RunClient>()
-            .SubmitAsync(Seeds.PlanOf(new Refund(name, "keyed", "")), new SubmitOptions { Requester = "office" });
+        return services.BuildServiceProvider();
     }
 }

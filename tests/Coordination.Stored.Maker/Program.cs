@@ -8,7 +8,7 @@ if (args is ["child", var parts, var place, .. var database])
 }
 if (args is not [var release, var folder])
 {
-    Console.Error.WriteLine("usage: dotnet run -p:Release=CHECKOUT -- NAME-OF-RELEASE FOLDER");
+    Console.Error.WriteLine("usage: Coordination.Stored.Maker NAME-OF-RELEASE FOLDER (make.sh builds and runs it)");
     return 64;
 }
 Directory.CreateDirectory(folder);

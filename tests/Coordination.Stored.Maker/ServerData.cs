@@ -33,10 +33,25 @@ internal static class ServerData
         var night = await teams.StartAsync("night", Part.Night, place, "--agents=night", $"--tenant={Teams.NightTenant}");
         var (_, submitter) = await teams.AddAsync(StoredTeam.Submitter, default);
         await teams.AddAsync("desk", default, "--for-people");
+        var depot = await teams.AddAsync("depot", Part.Waiters, "--agents=waiter,sleeper,versioned", "--locks=account/");
+        var waiters = await Victim.StartAsync(Part.Waiters, place, depot.Broker, depot.Database);
+        await Tool.RunAsync(
+            Path.Combine(AppContext.BaseDirectory, "coordination"),
+            new() { ["Coordination__Database"] = database },
+            "backends",
+            "set",
+            "carrier",
+            "--concurrency=3"
+        );
         await AnnouncedAsync(database);
         await night.KillAsync();
+        await services.TellAsync(Child.BeforeDeployment);
+        await services.UntilReadyAsync();
+        await waiters.KillAsync();
+        waiters = await Victim.StartAsync(Part.Waiters | Part.Redeployed, place, depot.Broker, depot.Database);
         await services.TellAsync(submitter);
         await services.UntilReadyAsync();
+        await waiters.KillAsync();
         await services.KillAsync();
 
         // What is said now waits in the services' queues.
@@ -48,6 +63,7 @@ internal static class ServerData
             Release = release,
             StoppedAt = TimeProvider.System.GetUtcNow(),
             Bank = place.Bank.Book,
+            Calls = place.Bank.Calls.Lines,
             Queued = queued,
             Teams = teams.Made,
         };
@@ -64,6 +80,7 @@ internal static class ServerData
                     })
             );
         }
+        await Office.ResumeSchedulesAsync(store => store.AddPostgresStore(options => options.ConnectionString = database));
         work.Write(Path.Combine(folder, "postgres.json"));
         EmbeddedData.Pack(Encoding.UTF8.GetBytes(await DumpAsync(database)), Path.Combine(folder, "postgres.sql.gz"));
         Directory.Delete(place.Folder, recursive: true);
@@ -93,9 +110,22 @@ internal static class ServerData
             ["PGUSER"] = server.Username,
             ["PGPASSWORD"] = server.Password,
         };
-        var roles = await Tool.RunAsync("pg_dumpall", login, "--roles-only", "--no-role-passwords");
+        // The tools must be at least as new as the server, so a container is dumped with its own.
+        var container =
+            await TestServers.Mode(default) == ServerMode.Containers
+                ? (await Tool.RunAsync("docker", [], "ps", "--quiet", $"--filter=publish={server.Port}")).Trim()
+                : null;
+        Task<string> RunAsync(string tool, params string[] arguments) =>
+            container is null
+                ? Tool.RunAsync(tool, login, arguments)
+                : Tool.RunAsync(
+                    "docker",
+                    login,
+                    ["exec", "--env=PGUSER", "--env=PGPASSWORD", container, tool, "--host=127.0.0.1", .. arguments]
+                );
+        var roles = await RunAsync("pg_dumpall", "--roles-only", "--no-role-passwords");
         // Only with --create does the dump hold the grants on the database itself.
-        var dump = await Tool.RunAsync("pg_dump", login, "--no-owner", "--create", "--rows-per-insert=100", server.Database!);
+        var dump = await RunAsync("pg_dump", "--no-owner", "--create", "--rows-per-insert=100", server.Database!);
         var lines = roles
             .Split('\n')
             .Where(line => line.Contains(StoredTeam.Placeholder, StringComparison.Ordinal))

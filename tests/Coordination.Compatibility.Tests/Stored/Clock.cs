@@ -12,66 +12,20 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// </summary>
 internal static partial class Clock
 {
-    /// <summary>Columns of the first release that are a moment; <see cref="StoredRelease"/> adds later ones. A test compares them with what is stored.</summary>
-    public static readonly string[] Moments =
-    [
-        "agent_instance.last_seen_at",
-        "agent_type.first_seen_at",
-        "ballot.decided_at",
-        "ballot.ends_at",
-        "ballot.opened_at",
-        "ballot_decision.decided_at",
-        "ballot_record.at",
-        "ballot_rejection.at",
-        "dead_letter.expires_at",
-        "dead_letter.parked_at",
-        "dead_letter.settled_at",
-        "decision_use.used_at",
-        "effect.changed_at",
-        "effect.created_at",
-        "effect_guard.held_until",
-        "inbox.received_at",
-        "monitor_answer.at",
-        "monitor_audit.at",
-        "monitor_operation.created_at",
-        "monitor_operation.ended_at",
-        "monitor_operation.lease_until",
-        "monitor_operation_item.at",
-        "monitor_projection.changed_at",
-        "monitor_projection.fill_at",
-        "monitor_run.accepted_at",
-        "monitor_run.deadline_at",
-        "monitor_run.ended_at",
-        "monitor_run.updated_at",
-        "monitor_run.wait_ends_at",
-        "outbox.created_at",
-        "outbox.due_at",
-        "outbox.expires_at",
-        "outbox.handed_over_at",
-        "redelivery.at",
-        "run.accepted_at",
-        "run.deadline_at",
-        "run.ended_at",
-        "run_history.at",
-        "run_join.at",
-        "run_rejection.at",
-        "step_claim.claimed_at",
-        "step_claim.created_at",
-        "step_claim.expires_at",
-    ];
-
-    /// <summary>Moments that stay: the journal's hashes cover them, and nothing waits for them.</summary>
-    public static readonly string[] Bound = ["effect_journal.at", "effect_journal.retry_at"];
+    /// <summary>Tables that are not moved like the others: hashes cover the journal's times, and metrics are aligned to whole minutes and hours.</summary>
+    private static readonly string[] Excluded = ["effect_journal", "monitor_figure", "monitor_figure_feed"];
 
     /// <summary>Columns with moments in their JSON: states, and envelopes with their deadlines.</summary>
     private static readonly string[] Texts =
     [
+        "backend_state.state",
         "ballot.opening",
         "ballot.progress",
         "ballot_record.line",
         "dead_letter.meta",
         "outbox.meta",
         "run.ending",
+        "run.locks",
         "run.steps",
         "step_claim.envelope",
     ];
@@ -90,16 +44,23 @@ internal static partial class Clock
 
     public static async Task MoveAsync(StoredDatabase database, long seconds)
     {
+        var moments = (await database.MomentsAsync()).Select(column => column.Split('.'));
         await using var connection = await database.OpenAsync();
         await using var unguarded = await database.UnguardAsync(connection);
-        foreach (var table in database.Release.Moments.GroupBy(column => column.Split('.')[0]))
+        await connection.ExecuteAsync("BEGIN");
+        var wholeDays = seconds - seconds % TimeSpan.SecondsPerDay;
+        foreach (var table in moments.GroupBy(column => column[0], column => column[1]).ExceptBy(Excluded, table => table.Key))
         {
-            var changes = table.Select(column => column.Split('.')[1]).Select(column => $"{column} = {database.Later(column, seconds)}");
+            var changes = table.Select(column => $"{column} = {database.Later(column, column == "day" ? wholeDays : seconds)}");
             await connection.ExecuteAsync($"UPDATE {database.Table(table.Key)} SET {string.Join(", ", changes)}");
         }
-        foreach (var text in Texts.Select(column => column.Split('.')))
+        var columns = await connection.QueryAsync(database.ColumnsQuery, row => row.GetString(0));
+        foreach (var text in Texts.Intersect(columns).Select(column => column.Split('.')))
             await RewriteAsync(database, connection, text[0], text[1], value => Moved(value, seconds));
         await BindAsync(database, connection);
+        if (database.Work.Waits.Count > 0)
+            await JournalClock.MoveAsync(database, connection, seconds);
+        await connection.ExecuteAsync("COMMIT");
     }
 
     /// <summary>Computes the hashes of ballot records again, as the releases did, after their moments or team names were changed.</summary>

@@ -25,6 +25,7 @@ internal sealed class Continuation : IAsyncDisposable
         var book = Path.Combine(folder.FullName, "bank.txt");
         File.WriteAllLines(book, work.Bank);
         Bank = new Bank(book);
+        Bank.Calls.Restore(work.Calls);
         teams = [.. database.Teams.Where(team => team.Stored.Agents != default).Select(team => Build(team.Use, team.Stored.Agents))];
         app = Build(database.Use, teams is [] ? Part.All : Part.Services);
 
@@ -43,6 +44,9 @@ internal sealed class Continuation : IAsyncDisposable
     public BudgetClient Budgets => app.Services.GetRequiredService<BudgetClient>();
 
     public EffectClient Effects => app.Services.GetRequiredService<EffectClient>();
+
+    public T Get<T>()
+        where T : notnull => app.Services.GetRequiredService<T>();
 
     public Task MigrateAsync(CancellationToken ct) => app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
 
@@ -103,7 +107,7 @@ internal sealed class Continuation : IAsyncDisposable
     public async Task<IReadOnlyList<string>> FaultsAsync(CancellationToken ct)
     {
         var faults = new List<string>();
-        foreach (var (name, run) in work.Runs)
+        foreach (var (name, run) in work.Runs.Concat(work.Waits.Select(wait => KeyValuePair.Create($"{wait.Case}", wait.RunId))))
         {
             if ((await Effects.VerifyAsync(run, ct)).Fault is { } fault)
                 faults.Add($"{name}: {fault}");

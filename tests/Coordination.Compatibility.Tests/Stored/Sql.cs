@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Npgsql;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
@@ -17,6 +18,17 @@ internal static class Sql
             command.Parameters.Add(parameter);
         }
         await command.ExecuteNonQueryAsync();
+    }
+
+    /// <summary>Returns the reasons of the waiting steps, by run.</summary>
+    public static async Task<ILookup<Guid, string>> WaitReasonsAsync(this DbConnection connection)
+    {
+        var schema = connection is NpgsqlConnection ? "coordination" : "main";
+        var rows = await connection.QueryAsync(
+            $"SELECT run_id, reason FROM {schema}.coord_v1_waits",
+            row => (Run: row.GetGuid(0), Reason: row.GetString(1))
+        );
+        return rows.ToLookup(row => row.Run, row => row.Reason);
     }
 
     public static async Task<IReadOnlyList<T>> QueryAsync<T>(this DbConnection connection, string sql, Func<DbDataReader, T> read)

@@ -13,8 +13,6 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>The stored data in a database of its own, with what a test needs to change it before today's code sees it.</summary>
 internal abstract class StoredDatabase(StoredRelease release, string workFile) : IAsyncDisposable
 {
-    public StoredRelease Release => release;
-
     public StoredWork Work { get; } = release.Files.Work(workFile);
 
     /// <summary>The logins under which the agents ran; empty: they had the host's.</summary>
@@ -36,6 +34,9 @@ internal abstract class StoredDatabase(StoredRelease release, string workFile) :
     /// <summary>Brings back what was on its way. The services run.</summary>
     public abstract Task SendQueuedAsync(long seconds);
 
+    /// <summary>Selects every column, as <c>table.column</c>.</summary>
+    public abstract string ColumnsQuery { get; }
+
     public abstract string Table(string name);
     public abstract string RowText { get; }
     public abstract string IsRow { get; }
@@ -52,6 +53,8 @@ internal sealed class StoredSqlite : StoredDatabase
 
     private string Place => Path.Combine(folder.FullName, "coordination.db");
 
+    public override string ColumnsQuery =>
+        "SELECT t.name || '.' || c.name FROM sqlite_master AS t, pragma_table_info(t.name) AS c WHERE t.type = 'table'";
     public override string RowText => "CAST(rowid AS TEXT)";
     public override string IsRow => "rowid = CAST(@row AS INTEGER)";
 
@@ -82,7 +85,8 @@ internal sealed class StoredSqlite : StoredDatabase
         return await connection.QueryAsync(
             """
             SELECT t.name || '.' || c.name FROM sqlite_master AS t, pragma_table_info(t.name) AS c
-            WHERE t.type = 'table' AND c.type = 'INTEGER' AND (c.name IN ('at', 'since') OR c.name LIKE '%\_at' ESCAPE '\' OR c.name LIKE '%\_until' ESCAPE '\')
+            WHERE t.type = 'table' AND c.type = 'INTEGER' AND (c.name IN ('at', 'day', 'period_start', 'period_end')
+              OR c.name GLOB '*_at' OR c.name GLOB '*_until' OR c.name GLOB '*_from' OR c.name GLOB '*since')
             """,
             row => row.GetString(0)
         );
@@ -119,6 +123,8 @@ internal sealed class StoredPostgres : StoredDatabase
     /// <summary>A virtual host of its own.</summary>
     public Uri Broker { get; }
 
+    public override string ColumnsQuery =>
+        "SELECT table_name || '.' || column_name FROM information_schema.columns WHERE table_schema = 'coordination'";
     public override string RowText => "ctid::text";
     public override string IsRow => "ctid = @row::tid";
 

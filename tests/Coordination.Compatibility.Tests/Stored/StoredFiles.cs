@@ -11,6 +11,13 @@ internal sealed class StoredFiles(string release)
 
     public static IEnumerable<string> Releases => new DirectoryInfo(Data).GetDirectories().Select(folder => folder.Name);
 
+    public static IEnumerable<string> ReleasesWithChecksums =>
+        Directory.GetFiles(Data, "*.sha256").Select(file => Path.GetFileNameWithoutExtension(file));
+
+    /// <summary>The hashes that <c>sha256sum</c> printed when the data was made.</summary>
+    public IReadOnlyDictionary<string, string> Checksums =>
+        File.ReadLines(Folder + ".sha256").ToDictionary(line => line[66..], line => line[..64], StringComparer.Ordinal);
+
     private string Folder => Path.Combine(Data, release);
 
     public IReadOnlyDictionary<string, string> Hashes =>

@@ -22,10 +22,11 @@ public sealed class Stored_teams
 
         await TypeAsync(database, "migrate");
 
+        string[] later = database.Work.Waits.Count > 0 ? ["depot default"] : [];
         (await TypeAsync(database, "teams list --json"))
             .Json.EnumerateArray()
             .Select(team => $"{team.GetProperty("name").GetString()![..^StoredTeam.Placeholder.Length]} {team.GetProperty("tenant")}")
-            .ShouldBe(["day default", "desk default", "night acme", "shop default"], ignoreOrder: true);
+            .ShouldBe(["day default", "desk default", "night acme", "shop default", .. later], ignoreOrder: true);
         const string Claims = "SELECT DISTINCT agent_type FROM coordination.step_claim";
         (await QueryAsync(database.Team("day"), Claims)).ShouldContain("refund");
         (await QueryAsync(database.Team("night"), Claims)).ShouldNotContain("refund");
@@ -41,7 +42,7 @@ public sealed class Stored_teams
     }
 
     [Theory]
-    [MemberData(nameof(Stored_work.SinceSecondRelease), MemberType = typeof(Stored_work))]
+    [InlineData("9a96c4de")] // Later releases refuse the forged claim.
     public async Task Get_the_current_rights_from_migrate_and_lose_only_the_claims_that_they_forged(string release)
     {
         await using var database = await StoredPostgres.CopyAsync(StoredRelease.Named(release), Cancel);

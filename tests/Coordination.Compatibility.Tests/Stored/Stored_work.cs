@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text.Json;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,10 +26,16 @@ public abstract class Stored_work
     /// <summary>The runs with large bodies, where the release has them.</summary>
     private static readonly string[] Large = ["large-completed", "large-drafted", "large-written"];
 
-    public static TheoryData<string> Releases => StoredRelease.Since(StoredRelease.First.Name);
+    public static TheoryData<string> Releases => StoredRelease.Where(_ => true);
 
     /// <summary>Releases with teams, child runs, stops and large bodies.</summary>
-    public static TheoryData<string> SinceSecondRelease => StoredRelease.Since("9a96c4de");
+    public static TheoryData<string> SinceSecondRelease => StoredRelease.Where(release => release != StoredRelease.First);
+
+    /// <summary>Releases with budgets, backends, locks, records, schedules, messages and feeds.</summary>
+    public static TheoryData<string> SinceThirdRelease => StoredRelease.Where(release => release.HasWaits);
+
+    /// <summary>Releases without a spend ledger.</summary>
+    public static TheoryData<string> BeforeThirdRelease => StoredRelease.Where(release => !release.HasWaits);
 
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -54,6 +62,7 @@ public abstract class Stored_work
 
     [Theory]
     [MemberData(nameof(Releases))]
+    [Trait("tier", "smoke")]
     public async Task Comes_to_its_right_end(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
@@ -72,7 +81,10 @@ public abstract class Stored_work
             today.Ballots.AnswerAsync(work.Ballots["disputed"], "refund", "ann", cancellationToken: Cancel),
             today.RetryLettersAsync(1, Cancel)
         );
+        var waits = work.Waits.Count > 0 ? await new WaitingWork(today, work, Cancel).ResumeAsync() : null;
         await ResumeAsync(today, work);
+        if (waits is not null)
+            await new WaitResults(today, work, Cancel).CheckAsync(waits);
         var ends = await Task.WhenAll(work.Runs.Select(async run => (run.Key, End: await today.EndAsync(run.Value, Cancel))));
         ends.ToDictionary(run => run.Key, run => run.End)
             .ShouldBe(work.Runs.Keys.ToDictionary(run => run, run => Ends.GetValueOrDefault(run, "completed")), ignoreOrder: true);
@@ -103,8 +115,9 @@ public abstract class Stored_work
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
+    [MemberData(nameof(BeforeThirdRelease))]
     [Trait("req", "REG-08")]
+    [Trait("tier", "ci")]
     public async Task Has_its_costs_in_the_ledger_with_those_that_a_released_worker_adds(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
@@ -138,11 +151,37 @@ public abstract class Stored_work
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Has_no_moment_that_is_forgotten(string release)
+    [MemberData(nameof(SinceThirdRelease))]
+    public async Task Keeps_its_wait_reasons_reservations_and_backend_state(string release)
     {
         await using var database = await LoadAsync(StoredRelease.Named(release));
-        (await database.MomentsAsync()).ShouldBe([.. database.Release.Moments, .. database.Release.Bound], ignoreOrder: true);
+        // The data lies an hour ahead, so no wait or lease ends during the test.
+        await Clock.MoveAsync(database, (long)(TimeProvider.System.GetUtcNow().AddHours(1) - database.Work.StoppedAt).TotalSeconds);
+        await MigrateAsync(database);
+        await using var host = Installation.Build(database.Use, Part.Services, new Bank("unused"), new Pace(notes: null));
+        await host.StartAsync(Cancel);
+
+        await using var connection = await database.OpenAsync();
+        var reasons = await connection.WaitReasonsAsync();
+        foreach (var wait in database.Work.Waits.Where(wait => wait.Reason is not null))
+            reasons[wait.RunId].SingleOrDefault().ShouldBe(wait.Reason, $"{wait.Case}");
+        var budgets = host.Services.GetRequiredService<BudgetClient>();
+        foreach (var wait in database.Work.Waits.Where(wait => wait.Reason == "budget"))
+            (await budgets.HeldRunsAsync($"run:{wait.RunId}", Cancel)).ShouldBe([wait.RunId]);
+        await Eventually.Until(
+            async () => await budgets.FindAsync("agent:waiter/month", Cancel) is { LimitUsd: 100m, ReservedUsd: 0.75m },
+            TimeSpan.FromSeconds(20),
+            "only the three interrupted calls to have reservations",
+            Cancel
+        );
+        using var monitor = new HttpClient { BaseAddress = new Uri(host.Urls.First()) };
+        var backends = await monitor.GetFromJsonAsync<JsonElement>("/coordination/api/v1/backends", Cancel);
+        var carrier = backends.GetProperty("rows").EnumerateArray().Single(row => row.GetProperty("name").ValueEquals("carrier"));
+        carrier.GetProperty("state").GetString().ShouldBe("paused");
+        carrier.GetProperty("learnedLimit").GetInt32().ShouldBe(1);
+        // On servers an operator has overridden the limit in the code.
+        carrier.GetProperty("limits").GetProperty("concurrency").GetInt32().ShouldBe(database is StoredPostgres ? 3 : 4);
+        await host.StopAsync(Cancel);
     }
 
     private protected abstract Task<StoredDatabase> LoadAsync(StoredRelease release);

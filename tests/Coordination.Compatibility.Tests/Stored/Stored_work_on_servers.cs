@@ -6,6 +6,17 @@ namespace Coordination.Compatibility.Tests.Stored;
 [Trait("needs", "servers")]
 public sealed class Stored_work_on_servers : Stored_work
 {
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Has_the_timestamp_columns_that_are_recognized_by_name_on_SQLite(string release)
+    {
+        await using var postgres = await LoadAsync(StoredRelease.Named(release));
+        await using var sqlite = new StoredSqlite(StoredRelease.Named(release));
+        var differences = (await postgres.MomentsAsync()).ToHashSet();
+        differences.SymmetricExceptWith(await sqlite.MomentsAsync());
+        differences.ShouldBeEmpty();
+    }
+
     private protected override async Task<StoredDatabase> LoadAsync(StoredRelease release) =>
         await StoredPostgres.CopyAsync(release, Cancel);
 

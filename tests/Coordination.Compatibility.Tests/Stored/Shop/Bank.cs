@@ -19,6 +19,8 @@ internal sealed class Bank(string file)
         }
     }
 
+    public CallLog Calls { get; } = new(file + ".calls");
+
     public bool Knows(string key) => Book.Any(line => line.EndsWith(' ' + key, StringComparison.Ordinal));
 
     public void Refund(string order, string? key) => Enter("refund", order, key);

@@ -20,14 +20,32 @@ internal enum Part
 
     /// <summary>Agents with child runs and large bodies, which the first release did not have.</summary>
     Letters = 8,
-    All = Services | Agents | Night | Letters,
+
+    /// <summary>Agents that use the features of release 0.3.</summary>
+    Waiters = 16,
+    All = Services | Agents | Night | Letters | Waiters,
+
+    /// <summary>Gives the agent type <c>versioned</c> a definition that cannot continue its earlier steps.</summary>
+    Redeployed = 32,
 }
 
 /// <summary>A program as a user writes it, the same for the process that made the data and for the one that goes on with it.</summary>
 internal static class Installation
 {
     /// <summary>Agent types and voters.</summary>
-    public static readonly string[] Agents = ["refund", "window", "night", "parent", "writer", "mailer", .. Voter.All];
+    public static readonly string[] Agents =
+    [
+        "refund",
+        "window",
+        "night",
+        "parent",
+        "writer",
+        "mailer",
+        "waiter",
+        "sleeper",
+        "versioned",
+        .. Voter.All,
+    ];
 
     public static WebApplication Build(
         Func<CoordinationBuilder, CoordinationBuilder> on,
@@ -62,6 +80,13 @@ internal static class Installation
             builder.Services.AddAgent<RefundAgent>("night");
         if (parts.HasFlag(Part.Letters))
             builder.Services.AddAgent<ParentAgent>("parent").AddAgent<WriterAgent>("writer").AddAgent<MailerAgent>("mailer");
+        if (parts.HasFlag(Part.Waiters))
+        {
+            builder.Services.AddSingleton(bank.Calls).AddBackend("provider").AddBackend("carrier", backend => backend.MaxConcurrency = 4);
+            builder.Services.AddAgent<WaitingAgent>("waiter", agent => (agent.Concurrency, agent.KeepPrompts) = (32, true));
+            builder.Services.AddAgent<SleepingAgent>("sleeper");
+            builder.Services.AddAgent<WaitingAgent>("versioned", agent => agent.Definition = parts.HasFlag(Part.Redeployed) ? "v2" : "v1");
+        }
         if (parts != Part.Services)
             builder.Services.ConfigureWorkers(workers ?? (_ => { }));
         if (parts.HasFlag(Part.Services))

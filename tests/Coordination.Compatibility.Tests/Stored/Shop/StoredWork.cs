@@ -27,6 +27,12 @@ internal sealed record StoredWork
 
     public IReadOnlyList<StoredTeam> Teams { get; init; } = [];
 
+    /// <summary>The runs of <see cref="WaitingAgent"/>, in the order of their submission. They are not among <see cref="Runs"/>.</summary>
+    public List<StoredWait> Waits { get; init; } = [];
+
+    /// <summary>The lines of their <see cref="CallLog"/>.</summary>
+    public IReadOnlyList<string> Calls { get; init; } = [];
+
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static StoredWork Read(string file) => JsonSerializer.Deserialize<StoredWork>(File.ReadAllText(file), Json)!;

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Makes the stored data of a release with that release's code. See README.md.
+set -euo pipefail
+
+fail() { echo "$1" >&2; exit 1; }
+[[ $# == 1 || $# == 2 ]] || fail "usage: make.sh COMMIT [CHECKOUT-WITH-A-RELEASE-BUILD]"
+checkout=${2:+$(cd "$2" && pwd)}
+cd "$(dirname "$0")/../.."
+commit=$(git rev-parse --verify "$1^{commit}")
+name=${commit:0:8}
+data=tests/Coordination.Compatibility.Tests/Stored/Data/$name
+[[ ! -e $data ]] || fail "$data exists, and the data of a release is never changed."
+
+temporary=$(mktemp -d)
+trap 'rm -rf "$temporary"' EXIT
+options=(-c Release -v q -p:SkipWeb=true -p:RunAnalyzers=false)
+if [[ -n $checkout ]]; then
+  [[ $(git -C "$checkout" rev-parse HEAD) == "$commit" ]] || fail "$checkout is not at $name."
+  git -C "$checkout" diff --quiet HEAD -- src || fail "$checkout has changes in src."
+  options+=(-p:BuildProjectReferences=false -p:RestoreRecursive=false)
+else
+  checkout=$temporary/release
+  git clone --quiet --no-checkout . "$checkout"
+  git -C "$checkout" checkout --quiet --detach "$commit"
+fi
+
+# An earlier build may hold the assemblies of another release.
+rm -rf artifacts/{bin,obj}/Coordination.Stored.Maker
+dotnet build tests/Coordination.Stored.Maker "${options[@]}" -p:Release="$checkout"
+artifacts/bin/Coordination.Stored.Maker/release/Coordination.Stored.Maker "$name" "$temporary/data"
+(cd "$temporary/data" && sha256sum -- *) >"$data.sha256"
+mv "$temporary/data" "$data"
+echo "Made $data and $data.sha256."
