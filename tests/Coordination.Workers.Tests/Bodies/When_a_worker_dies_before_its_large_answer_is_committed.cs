@@ -15,8 +15,7 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
     {
         var connection = await (await TestServers.Postgres(Token)).NewDatabaseAsync(ct: Token);
         void UseStore(IServiceCollection services) => services.AddPostgresStore(options => options.ConnectionString = connection);
-        // The lease must outlast the storing of the pieces on a busy machine.
-        await using var dying = await WorkerNode.CreateAsync(UseStore, "a", options => options.LeaseTtl = TimeSpan.FromSeconds(6));
+        await using var dying = await WorkerNode.CreateAsync(UseStore, "a");
         await using var heir = await WorkerNode.CreateAsync(UseStore, "b");
         dying.Script.Node = heir.Script.Node = string.Concat(Enumerable.Range(0, 100_000).Select(word => $"{word:D7} "));
         var order = WorkerNode.Order("one");
@@ -34,12 +33,7 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
             );
         await dying.DeliverAsync(order);
         await Eventually.Until(async () => (await PiecesAsync(heir, order.RunId)).Count == 4, WorkerNode.Patience, "the pieces", Token);
-        await Eventually.Until(
-            () => dying.Get<RunningAttempts>().All.Single().Cause == StopCause.LeaseLost,
-            WorkerNode.Patience,
-            "the lease to end",
-            Token
-        );
+        dying.Get<RunningAttempts>().All.Single().Stop(StopCause.LeaseLost);
         await Eventually.Until(
             async () =>
             {
@@ -53,9 +47,9 @@ public sealed class When_a_worker_dies_before_its_large_answer_is_committed
         (await heir.AnswersAsync(order.RunId)).ShouldBeEmpty();
         await holder.CommitAsync(Token);
 
+        await heir.ExpireLeasesAsync();
         await heir.StartAsync();
-        await Eventually.Until(async () => (await heir.AnswersAsync(order.RunId)).Count > 0, WorkerNode.Patience, "the answer", Token);
-        var answer = (await heir.AnswersAsync(order.RunId)).ShouldHaveSingleItem().ShouldBeOfType<StepCompleted>();
+        var answer = await heir.AnswerAsync<StepCompleted>(order.RunId);
         (await PiecesAsync(heir, order.RunId)).ShouldBe([262_144, 262_144, 262_144, 13_570]);
         var output = await heir.Get<BodyStore>().Reader.WholeAsync(order.RunId, answer.Output, "output", Token);
         output.GetProperty("by").GetString().ShouldBe(heir.Script.Node);

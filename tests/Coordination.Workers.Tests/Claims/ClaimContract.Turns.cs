@@ -17,7 +17,7 @@ public abstract partial class ClaimContract
         int slots
     )
     {
-        var node = await NodeAsync("a", LongLease);
+        var node = await NodeAsync("a");
         await StoreAsync(node, "many", 5_000, tenant, key);
         await StoreAsync(node, "few", 10, otherTenant, otherKey);
 
@@ -29,7 +29,7 @@ public abstract partial class ClaimContract
     [Fact, Trait("req", "BKP-09")]
     public async Task A_tenant_gains_no_turns_by_more_fairness_keys_and_its_keys_share_its_turns()
     {
-        var node = await NodeAsync("a", LongLease);
+        var node = await NodeAsync("a");
         await StoreAsync(node, "b", 10, "b");
         await StoreAsync(node, "a1", 5, "a", "1");
         await StoreAsync(node, "a2", 5, "a", "2 \"ü\" $.x");
@@ -41,7 +41,7 @@ public abstract partial class ClaimContract
     [Fact, Trait("req", "BKP-09")]
     public async Task Lock_holders_start_first_and_then_the_others_by_priority()
     {
-        var node = await NodeAsync("a", LongLease);
+        var node = await NodeAsync("a");
         await StoreAsync(node, "low", 1, priority: "low");
         await StoreAsync(node, "normal", 2);
         await StoreAsync(node, "high", 2, priority: "high");
@@ -53,7 +53,7 @@ public abstract partial class ClaimContract
     [Fact, Trait("req", "BKP-09")]
     public async Task Every_eighth_pick_takes_the_oldest_step_whether_its_priority_is_low_or_its_lease_has_expired()
     {
-        var node = await NodeAsync("a", LongLease);
+        var node = await NodeAsync("a");
         await StoreAsync(node, "low", 1, priority: "low");
         await StoreAsync(node, "expired", 1);
         await StoreAsync(node, "high", 20, priority: "high");
@@ -68,7 +68,7 @@ public abstract partial class ClaimContract
     [Fact, Trait("req", "BKP-09")]
     public async Task A_step_that_is_not_due_takes_no_turn()
     {
-        var node = await NodeAsync("a", LongLease);
+        var node = await NodeAsync("a");
         await StoreAsync(node, "asleep", 1, priority: "high");
         await StoreAsync(node, "large", 5, "large");
         await StoreAsync(node, "small", 1, "small");
@@ -82,7 +82,7 @@ public abstract partial class ClaimContract
     public async Task A_wake_up_during_a_recovery_that_finds_nothing_is_not_lost()
     {
         // Virtual time does not advance, so only wake-ups cause polls.
-        var node = await NodeAsync("a", LongLease, agent => agent.Concurrency = 1, new FakeTimeProvider());
+        var node = await NodeAsync("a", agent: agent => agent.Concurrency = 1, time: new FakeTimeProvider());
         var (slots, claims) = (node.Agent.Slots, node.Get<ClaimStore>());
         slots.TryTake().ShouldBeTrue();
         await StoreAsync(node, "gone", 1);
@@ -96,8 +96,6 @@ public abstract partial class ClaimContract
 
         await Until(() => !slots.AreBehind, "another poll");
     }
-
-    private static void LongLease(WorkerOptions options) => options.LeaseTtl = TimeSpan.FromMinutes(5);
 
     private static async Task StoreAsync(
         WorkerNode node,

@@ -11,6 +11,8 @@ namespace Coordination.Workers.Tests;
 /// <summary>What claims and leases promise, on every database.</summary>
 public abstract partial class ClaimContract : IAsyncLifetime
 {
+    private const long HourMs = 3_600_000;
+
     private readonly List<WorkerNode> nodes = [];
 
     private protected abstract void UseStore(IServiceCollection services);
@@ -110,13 +112,14 @@ public abstract partial class ClaimContract : IAsyncLifetime
         TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
         var random = new Random(seed);
         var alive = new List<WorkerNode>();
+        var killed = new List<string>();
         var started = 0;
         await Until(
             async () =>
             {
                 while (alive.Count < 3)
                 {
-                    alive.Add(await (await NodeAsync($"worker {started++}")).StartAsync());
+                    alive.Add(await (await NodeAsync($"worker {started++}", o => o.MaxCrashes = 12)).StartAsync());
                     alive[^1].Script.Execute = (_, _, token) => Task.Delay(random.Next(200), token);
                 }
 
@@ -126,7 +129,14 @@ public abstract partial class ClaimContract : IAsyncLifetime
                     var victim = alive[random.Next(alive.Count)];
                     alive.Remove(victim);
                     nodes.Remove(victim);
+                    killed.Add(victim.Get<WorkerIdentity>().Owner);
                     await victim.DisposeAsync();
+                }
+
+                // In every round, because a victim's last takeover may commit after its death.
+                foreach (var owner in killed)
+                {
+                    await feeder.ExpireLeasesAsync(owner);
                 }
 
                 return await OpenClaimsAsync(feeder) == 0;
@@ -135,7 +145,6 @@ public abstract partial class ClaimContract : IAsyncLifetime
         );
         foreach (var order in orders)
         {
-            // A victim releases a claim that it took while it stopped, and its successor then reports progress before it answers.
             await feeder.AnswerAsync<StepCompleted>(order.RunId);
         }
 
@@ -154,7 +163,8 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact, Trait("req", "WAL-04")]
     public async Task When_a_worker_dies_another_resumes_within_the_lease_and_5_seconds()
     {
-        var dead = await NodeAsync("dead", time: new FakeTimeProvider());
+        // This lease expires by the database clock. Its owner has nothing to finish before then.
+        var dead = await NodeAsync("dead", o => o.LeaseTtl = TimeSpan.FromSeconds(1), time: new FakeTimeProvider());
         dead.Script.Execute = Script.Forever;
         var heir = await (await NodeAsync("heir")).StartAsync();
         var order = WorkerNode.Order("one");
@@ -176,6 +186,8 @@ public abstract partial class ClaimContract : IAsyncLifetime
         var heir = await (await NodeAsync("heir")).StartAsync();
         var order = WorkerNode.Order("one");
         await zombie.DeliverAsync(order);
+        await Until(() => !zombie.Script.Calls.IsEmpty, "the first worker to start");
+        await zombie.ExpireLeasesAsync();
         await heir.AnswerAsync<StepCompleted>(order.RunId);
 
         wakes.SetResult();
@@ -205,25 +217,30 @@ public abstract partial class ClaimContract : IAsyncLifetime
         var heir = await (await NodeAsync("heir")).StartAsync();
         var order = WorkerNode.Order("one");
         await zombie.DeliverAsync(order);
+        await Until(() => !zombie.Script.Calls.IsEmpty, "the first worker to start");
+        await zombie.ExpireLeasesAsync();
         await heir.AnswerAsync<StepCompleted>(order.RunId);
         wakes.SetResult();
         await stopped.Task.WaitAsync(WorkerNode.Patience, Token);
-        (await heir.AnswersAsync(order.RunId)).ShouldNotContain(answer => answer is StepProgress);
+        (await heir.ProgressAsync(order.RunId)).ShouldNotContain(report => report.Note == "half");
     }
 
     [Fact, Trait("req", "WAL-06")]
     public async Task A_worker_that_cannot_renew_stops_before_others_may_start()
     {
         // Its lease keeper never runs; its own lease timer does.
-        var node = await NodeAsync("a");
+        var clock = new LeaseClock();
+        var node = await NodeAsync("a", time: clock);
         var stoppedAt = new TaskCompletionSource<DateTimeOffset>();
         node.Script.Execute = async (_, _, token) =>
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            stoppedAt.SetResult(TimeProvider.System.GetUtcNow());
+            stoppedAt.SetResult(clock.GetUtcNow());
         };
-        var order = WorkerNode.Order("one");
+        var order = WorkerNode.Order("one", HourMs);
         await node.DeliverAsync(order);
+        await Until(() => !node.Script.Calls.IsEmpty, "the agent to start");
+        clock.Advance(WorkerNode.Lease - TimeSpan.FromSeconds(5));
         var stopped = await stoppedAt.Task.WaitAsync(WorkerNode.Patience, Token);
         var expires = await node.Units.QueryAsync(
             new Statement(
@@ -242,12 +259,16 @@ public abstract partial class ClaimContract : IAsyncLifetime
     public async Task A_worker_that_was_cut_off_from_the_database_is_not_taken_for_dead()
     {
         // Its lease keeper does not run, as if no renewal got through.
-        var node = await NodeAsync("a");
+        var clock = new LeaseClock();
+        var node = await NodeAsync("a", time: clock);
         node.Script.Execute = Script.Forever;
-        var order = WorkerNode.Order("one");
+        var order = WorkerNode.Order("one", HourMs);
         await node.DeliverAsync(order);
+        await Until(() => !node.Script.Calls.IsEmpty, "the agent to start");
+        clock.Advance(WorkerNode.Lease);
         await Until(() => node.Fenced == 1, "it to give up");
         await node.Get<LeaseKeeper>().DisownAsync(Token);
+        await node.ExpireLeasesAsync();
 
         var heir = await (await NodeAsync("heir")).StartAsync();
         await heir.AnswerAsync<StepCompleted>(order.RunId);
@@ -267,15 +288,24 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact, Trait("req", "WAL-08")]
     public async Task A_step_longer_than_its_lease_keeps_the_claim_and_holds_no_delivery()
     {
-        var node = await (await NodeAsync("a")).StartAsync();
-        var other = await (await NodeAsync("b")).StartAsync();
+        var clock = new LeaseClock();
+        var node = await NodeAsync("a", time: clock);
+        var other = await NodeAsync("b");
+        await node.Get<LeaseKeeper>().StartAsync(Token);
         var ends = new TaskCompletionSource();
         node.Script.Execute = (_, _, _) => ends.Task;
-        var order = WorkerNode.Order("one");
+        var order = WorkerNode.Order("one", HourMs);
         // The delivery ends here, while the agent runs on.
         await node.DeliverAsync(order).WaitAsync(TimeSpan.FromSeconds(30), Token);
-        var since = TimeProvider.System.GetTimestamp();
-        await Until(() => TimeProvider.System.GetElapsedTime(since) > TimeSpan.FromSeconds(2.5), "two and a half leases to pass");
+        await Until(() => !node.Script.Calls.IsEmpty, "the agent to start");
+        // Three leases pass. Only a renewal keeps the other worker from taking the expired row.
+        for (var renewal = 0; renewal < 9; renewal++)
+        {
+            await node.ExpireLeasesAsync();
+            await clock.RenewAsync();
+            (await other.Get<ClaimRecovery>().RecoverOnceAsync(other.Agent, Token)).ShouldBeFalse();
+        }
+
         ends.SetResult();
         await node.AnswerAsync<StepCompleted>(order.RunId);
         (await node.ClaimAsync(order.RunId)).Epoch.ShouldBe(1);
@@ -313,11 +343,14 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact]
     public async Task A_cancellation_that_arrives_at_another_process_reaches_the_owner()
     {
-        var (owner, other) = (await (await NodeAsync("a")).StartAsync(), await NodeAsync("b"));
+        var clock = new LeaseClock();
+        var (owner, other) = (await (await NodeAsync("a", time: clock)).StartAsync(), await NodeAsync("b"));
         owner.Script.Execute = Script.Forever;
-        var order = WorkerNode.Order("one");
+        var order = WorkerNode.Order("one", HourMs);
         await owner.DeliverAsync(order);
+        await Until(() => !owner.Script.Calls.IsEmpty, "the agent to start");
         await other.DeliverAsync(Cancel(order));
+        await clock.RenewAsync();
         (await owner.AnswerAsync<StepFailed>(order.RunId)).Class.ShouldBe(FailureClass.Cancelled);
     }
 
@@ -348,7 +381,7 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact]
     public async Task Shutdown_hands_running_work_back_and_another_resumes_at_once()
     {
-        var leaving = await (await NodeAsync("leaving", o => o.LeaseTtl = TimeSpan.FromMinutes(5))).StartAsync();
+        var leaving = await (await NodeAsync("leaving")).StartAsync();
         leaving.Script.Execute = Script.Forever;
         var order = WorkerNode.Order("one");
         await leaving.DeliverAsync(order);
@@ -517,8 +550,8 @@ public abstract partial class ClaimContract : IAsyncLifetime
         };
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
-        await Until(async () => (await node.AnswersAsync(order.RunId)).Count > 1, "the newest report, a second later");
-        var reports = (await node.AnswersAsync(order.RunId)).Cast<StepProgress>().OrderBy(report => report.Sequence);
+        await Until(async () => (await node.ProgressAsync(order.RunId)).Count > 1, "the newest report, a second later");
+        var reports = (await node.ProgressAsync(order.RunId)).OrderBy(report => report.Sequence);
         reports.Select(report => (report.Percent, report.Note)).ShouldBe([(50, "half way"), (52, null)]);
         ends.SetResult();
     }
@@ -542,6 +575,8 @@ public abstract partial class ClaimContract : IAsyncLifetime
                 await Until(() => victim.Get<ClaimRecovery>().RecoverOnceAsync(victim.Agent, Token), "the claim to be taken over")
                     .WaitAsync(WorkerNode.Patience, Token);
             }
+
+            await victim.ExpireLeasesAsync();
         }
 
         await node.StartAsync();

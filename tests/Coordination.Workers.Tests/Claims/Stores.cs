@@ -52,7 +52,7 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
     public async Task Leases_are_renewed_beside_a_journal_that_holds_one_claim_and_wants_the_next(bool other)
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var node = await WorkerNode.CreateAsync(UseStore, "a", options => options.LeaseTtl = TimeSpan.FromMinutes(5));
+        await using var node = await WorkerNode.CreateAsync(UseStore, "a");
         node.Script.Execute = Script.Forever;
         await node.DeliverAsync(WorkerNode.Order("one"));
         await node.DeliverAsync(WorkerNode.Order("two"));
@@ -80,12 +80,7 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
     public async Task A_slot_is_free_while_its_reply_commits_unless_as_many_replies_as_slots_are_uncommitted()
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var node = await WorkerNode.CreateAsync(
-            UseStore,
-            "a",
-            options => options.LeaseTtl = TimeSpan.FromMinutes(5),
-            agent => agent.Concurrency = 1
-        );
+        await using var node = await WorkerNode.CreateAsync(UseStore, "a", agent: agent => agent.Concurrency = 1);
         var slots = node.Agent.Slots;
         await using var blocker = node.Units.Create();
         await blocker.QueryAsync(new Statement("LOCK TABLE coordination.outbox IN SHARE MODE"), _ => 1, ct);

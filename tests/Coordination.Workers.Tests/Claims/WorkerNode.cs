@@ -13,6 +13,10 @@ namespace Coordination.Workers.Tests;
 internal sealed class WorkerNode : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    /// <summary>Outlasts every test. A lease ends through <see cref="ExpireLeasesAsync"/> or a <see cref="LeaseClock"/>.</summary>
+    public static readonly TimeSpan Lease = TimeSpan.FromMinutes(5);
+
     private readonly ServiceProvider services;
 
     private WorkerNode(ServiceProvider services, Script script) => (this.services, Script) = (services, script);
@@ -55,7 +59,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         collection.AddSingleton(script);
         collection.ConfigureWorkers(options =>
         {
-            options.LeaseTtl = TimeSpan.FromSeconds(1);
+            options.LeaseTtl = Lease;
             options.PollInterval = TimeSpan.FromMilliseconds(50);
             options.ClaimWait = TimeSpan.Zero;
             options.CancelGrace = TimeSpan.FromMilliseconds(200);
@@ -132,8 +136,22 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Task<bool> DeliverAsync(CancelStep message) =>
         DeliverAsync(null, (work, envelope) => Get<StepIntake>().CancelAsync(work, Agent, message, envelope, CancellationToken.None));
 
-    /// <summary>The answers in the outbox about a run, oldest first.</summary>
-    public Task<IReadOnlyList<object>> AnswersAsync(Guid runId) => SaidAsync(runId, Wire.RunsEndpoint);
+    /// <summary>Expires the leases of all open claims, or of one owner's, in the database. The owners are not told.</summary>
+    public Task ExpireLeasesAsync(string? owner = null)
+    {
+        var expire = $"UPDATE {Units.Dialect.Table("step_claim")} SET expires_at = {Units.Dialect.Now} WHERE state = 'open'";
+        return Units.ExecuteAsync(
+            owner is null ? new Statement(expire) : new Statement($"{expire} AND owner = @owner", ("owner", owner, ColumnKind.Text))
+        );
+    }
+
+    /// <summary>Reads the replies that ended a run's attempts, oldest first. It omits progress reports, whose number depends on timing.</summary>
+    public async Task<IReadOnlyList<object>> AnswersAsync(Guid runId) =>
+        [.. (await SaidAsync(runId, Wire.RunsEndpoint)).Where(message => message is not StepProgress)];
+
+    /// <summary>Reads a run's progress reports, oldest first.</summary>
+    public async Task<IReadOnlyList<StepProgress>> ProgressAsync(Guid runId) =>
+        [.. (await SaidAsync(runId, Wire.RunsEndpoint)).OfType<StepProgress>()];
 
     /// <summary>What the outbox holds for an endpoint about a run or ballot, oldest first.</summary>
     public async Task<IReadOnlyList<object>> SaidAsync(Guid groupId, string endpoint)
@@ -159,11 +177,11 @@ internal sealed class WorkerNode : IAsyncDisposable
     {
         IReadOnlyList<object> answers = [];
         await Coordination.Testing.Eventually.Until(
-            async () => (answers = await AnswersAsync(runId)).Any(answer => answer is not StepProgress),
+            async () => (answers = await AnswersAsync(runId)).Count > 0,
             Patience,
             "an answer of the worker"
         );
-        return answers.Where(answer => answer is not StepProgress).ShouldHaveSingleItem().ShouldBeOfType<T>();
+        return answers.ShouldHaveSingleItem().ShouldBeOfType<T>();
     }
 
     public async Task<(string State, string? Owner, long Epoch)> ClaimAsync(Guid runId)

@@ -9,12 +9,10 @@ namespace Coordination.Workers.Tests.Effects;
 // What another owner, another definition, a cancellation and an operator find.
 public abstract partial class EffectContract
 {
-    private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(3);
-
-    /// <summary>A worker that dies after its call, as far as the database knows: its lease runs out and its writes are refused.</summary>
+    /// <summary>Starts a worker that hangs after its calls and never renews its lease.</summary>
     private async Task<(WorkerNode Dead, TaskCompletionSource Wake)> DyingAsync(ExecuteStep order, Func<AgentContext, Task> before)
     {
-        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = ShortLease);
+        var dead = await NodeAsync("dead");
         var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         dead.Script.Execute = async (_, context, _) =>
         {
@@ -42,12 +40,13 @@ public abstract partial class EffectContract
 
         var (_, wake) = await DyingAsync(step, context => EffectsAsync(context, 7));
         await Eventually.Until(() => Volatile.Read(ref made) == 7, WorkerNode.Patience, "seven effects");
-        var left = TimeProvider.System.GetTimestamp();
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = ShortLease);
+        var heir = await NodeAsync("heir");
+        await heir.ExpireLeasesAsync();
+        var expired = TimeProvider.System.GetTimestamp();
         heir.Script.Execute = (_, context, _) => EffectsAsync(context, 12);
         await heir.StartAsync();
         await heir.AnswerAsync<StepCompleted>(step.RunId);
-        TimeProvider.System.GetElapsedTime(left).ShouldBeLessThan(ShortLease + TimeSpan.FromSeconds(5));
+        TimeProvider.System.GetElapsedTime(expired).ShouldBeLessThan(TimeSpan.FromSeconds(5));
         sink.Calls.Count.ShouldBe(12);
         sink.Calls.Select(call => call.Key).Distinct().Count().ShouldBe(12);
         JournalChain.Fault(await JournalAsync(heir, step.RunId)).ShouldBeNull();
@@ -61,7 +60,7 @@ public abstract partial class EffectContract
         var sink = new Sink();
         var asleep = new TaskCompletionSource();
         OperationCanceledException? refused = null;
-        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = ShortLease);
+        var dead = await NodeAsync("dead");
         var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         dead.Script.Execute = async (_, context, _) =>
         {
@@ -71,7 +70,8 @@ public abstract partial class EffectContract
         };
         await dead.DeliverAsync(step);
         await asleep.Task;
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = ShortLease);
+        var heir = await NodeAsync("heir");
+        await heir.ExpireLeasesAsync();
         heir.Script.Execute = (_, context, _) => context.Effect(Refund, new { order = 7 }, sink.CallAsync);
         await heir.StartAsync();
         await heir.AnswerAsync<StepCompleted>(step.RunId);
@@ -160,7 +160,8 @@ public abstract partial class EffectContract
         };
         var (_, wake) = await DyingAsync(step, context => context.Effect(Mail, new { order = 7 }, sink.CallAsync));
         await called.Task;
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = ShortLease);
+        var heir = await NodeAsync("heir");
+        await heir.ExpireLeasesAsync();
         heir.Script.Execute = (_, context, _) => context.Effect(Mail, new { order = 7 }, sink.CallAsync);
         await heir.StartAsync();
         var question = await heir.AnswerAsync<InputRequired>(step.RunId);
@@ -187,7 +188,7 @@ public abstract partial class EffectContract
             called.TrySetResult();
             return ends.Task;
         };
-        var node = await NodeAsync("a", options: o => o.LeaseTtl = TimeSpan.FromMinutes(1));
+        var node = await NodeAsync("a");
         node.Script.Execute = (_, context, _) => context.Effect(Refund, new { order = 7 }, sink.CallAsync);
         await node.DeliverAsync(step);
         await called.Task;

@@ -275,7 +275,7 @@ public abstract partial class EffectContract
                 }
             },
         };
-        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = ShortLease);
+        var dead = await NodeAsync("dead");
         await MakeDecisionsAsync(dead);
         var token = await DecideAsync(dead);
         dead.Script.Execute = (_, context, _) => context.Effect(Payout, Decided, sink.CallAsync, decision: token);
@@ -285,7 +285,8 @@ public abstract partial class EffectContract
         // What allowed the call is history now: going on asks for nothing anew.
         await dead.Units.ExecuteAsync(new Statement($"DELETE FROM {dead.Units.Dialect.Table("ballot_decision")}"), Token);
 
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = ShortLease);
+        var heir = await NodeAsync("heir");
+        await heir.ExpireLeasesAsync();
         heir.Script.Execute = dead.Script.Execute;
         await heir.StartAsync();
         await heir.AnswerAsync<StepCompleted>(step.RunId);

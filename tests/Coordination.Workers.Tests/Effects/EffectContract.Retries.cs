@@ -103,7 +103,7 @@ public abstract partial class EffectContract
             job.Name == "waits" ? context.Effect(Refund, new { order = 7 }, sink.CallAsync) : Task.CompletedTask;
         var (waits, quick) = (WorkerNode.Order("waits"), WorkerNode.Order("quick"));
         await node.DeliverAsync(waits);
-        await Eventually.Until(async () => (await node.AnswersAsync(waits.RunId)).Count == 1, WorkerNode.Patience, "the note", Token);
+        await Eventually.Until(async () => (await node.ProgressAsync(waits.RunId)).Count > 0, WorkerNode.Patience, "the note", Token);
         sink.Calls.Count.ShouldBe(1);
 
         await node.DeliverAsync(quick);
@@ -114,10 +114,7 @@ public abstract partial class EffectContract
         var calls = sink.Calls.ToList();
         (calls[1].At - calls[0].At).ShouldBeGreaterThanOrEqualTo(wish - TimeSpan.FromMilliseconds(20));
         (await node.AnswersAsync(waits.RunId)).OfType<StepFailed>().ShouldBeEmpty();
-        (await node.AnswersAsync(waits.RunId))
-            .OfType<StepProgress>()
-            .Single(report => report.Wait is not null)
-            .Note!.ShouldContain("slow down");
+        (await node.ProgressAsync(waits.RunId)).Single(report => report.Wait is not null).Note!.ShouldContain("slow down");
     }
 
     [Fact, Trait("req", "RTY-04")]

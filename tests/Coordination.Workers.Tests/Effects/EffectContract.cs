@@ -53,11 +53,7 @@ public abstract partial class EffectContract : IAsyncLifetime
                 services.AddLogging(logs => logs.SetMinimumLevel(LogLevel.Debug).AddProvider(new LogCollector(logged)));
             },
             name,
-            o =>
-            {
-                o.LeaseTtl = TimeSpan.FromSeconds(30);
-                options?.Invoke(o);
-            },
+            options,
             agent
         );
         nodes.Add(node);

@@ -41,11 +41,7 @@ public abstract partial class VoterContract : IAsyncLifetime
         var node = await WorkerNode.CreateAsync(
             UseStore,
             name,
-            o =>
-            {
-                o.LeaseTtl = TimeSpan.FromSeconds(30);
-                options?.Invoke(o);
-            },
+            options,
             more: more ?? (services => services.AddVoter<ScriptedVoter>("fraud-desk", voter))
         );
         nodes.Add(node);
@@ -82,7 +78,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             "a vote",
             Token
         );
-        (await node.AnswersAsync(request.BallotId)).ShouldBeEmpty();
+        (await node.SaidAsync(request.BallotId, Wire.RunsEndpoint)).ShouldBeEmpty();
         var vote = said.ShouldHaveSingleItem().ShouldBeOfType<CastVote>();
         ContractRules.Check(vote).ShouldBeEmpty();
         return vote;
@@ -225,7 +221,7 @@ public abstract partial class VoterContract : IAsyncLifetime
             return VoteAnswer.For("refund", rationale: $"{text} {stock}");
         }
 
-        var dead = await NodeAsync("dead", options: o => o.LeaseTtl = TimeSpan.FromMinutes(1));
+        var dead = await NodeAsync("dead");
         var wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var asked = new TaskCompletionSource();
         dead.Script.Vote = async (_, context, _) =>
@@ -237,10 +233,8 @@ public abstract partial class VoterContract : IAsyncLifetime
         };
         await dead.DeliverAsync(VoteCommand.From(request));
         await asked.Task.WaitAsync(WorkerNode.Patience, Token);
-        // Its lease ends now: a short one would end on a busy machine before the model has answered.
-        var sql = dead.Units.Dialect;
-        await dead.Units.ExecuteAsync(new Statement($"UPDATE {sql.Table("step_claim")} SET expires_at = {sql.Now}"), Token);
-        var heir = await NodeAsync("heir", options: o => o.LeaseTtl = TimeSpan.FromMinutes(1));
+        await dead.ExpireLeasesAsync();
+        var heir = await NodeAsync("heir");
         heir.Script.Vote = (_, context, _) => AnswerAsync(context);
         await heir.StartAsync();
         (await VoteOfAsync(heir, request)).Rationale.ShouldBe("ok 1");
