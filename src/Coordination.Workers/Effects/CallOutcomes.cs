@@ -6,16 +6,15 @@ namespace Coordination.Workers;
 /// <summary>Records how a call ended: with a result, with an error, or by a suspension inside it.</summary>
 internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
 {
-    public async Task SucceededAsync<T>(PlannedCall call, EffectScope scope, T result, CallNotes<T>? notes, TimeSpan took)
+    public async Task SucceededAsync<T>(PlannedCall call, EffectScope scope, T result, CallNotes<T>? notes, long started)
     {
         var intent = call.Intent;
         Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoMade : Failpoints.EffectMade);
         var status = intent.Tool.VerifiedWithin is null ? EffectStatus.Succeeded : EffectStatus.Accepted;
-        await RecordAsync(
-            call,
-            ResultSerializer.Keep(WithCost(journal.Outcome(intent, status), intent, scope, isFree: false), result, notes),
-            took
-        );
+        var outcome = journal.Outcome(intent, status);
+        // Measured after the outcome has its time, so that the start which a replay derives from the two is never too late.
+        var took = settings.Time.GetElapsedTime(started);
+        await RecordAsync(call, ResultSerializer.Keep(WithCost(outcome, intent, scope, isFree: false), result, notes), took);
         settings.Metrics.ModelAnswered(call.Outcome!);
         call.Permit?.Succeeded(call.Outcome!, took);
         if (call.Number > 1)
@@ -69,7 +68,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         }
     }
 
-    public async Task FailedAsync(PlannedCall call, Exception error, EffectScope scope, TimeSpan took, CancellationToken cancellationToken)
+    public async Task FailedAsync(PlannedCall call, Exception error, EffectScope scope, long started, CancellationToken cancellationToken)
     {
         journal.ThrowIfLost();
         var intent = call.Intent;
@@ -83,13 +82,14 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
         var isOwn =
             !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && error is not EffectFailure;
-        var isExcused = call.Permit?.Failed(isOwn ? verdict : null, took) is true && !intent.Tool.FailsFast;
+        var isExcused =
+            call.Permit?.Failed(isOwn ? verdict : null, settings.Time.GetElapsedTime(started)) is true && !intent.Tool.FailsFast;
         if (InterruptedBy(intent, cancellationToken) is { } token)
         {
             var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
             var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
             var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
-            await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), took);
+            await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), settings.Time.GetElapsedTime(started));
             throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
         }
 
@@ -108,7 +108,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
                 EffectStatus.NotDone,
                 verdict.Retryable ? verdict : verdict with { Code = ReasonCode.Degraded }
             );
-            await RecordAsync(call, WithCost(skipped, intent, scope, isFree), took);
+            await RecordAsync(call, WithCost(skipped, intent, scope, isFree), settings.Time.GetElapsedTime(started));
             settings.Metrics.EffectEnded(intent.Tool.Id, EffectStatus.NotDone, call.Number);
             throw new RouteUnavailableException(verdict.Detail ?? verdict.Code);
         }
@@ -142,7 +142,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
                         ? Exactly(journal.Now + delay)
                         : null,
             },
-            took
+            settings.Time.GetElapsedTime(started)
         );
         settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
         if (cancellationToken.IsCancellationRequested)

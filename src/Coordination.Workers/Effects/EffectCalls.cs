@@ -165,7 +165,7 @@ internal sealed class EffectCalls(
                 cancellationToken.ThrowIfCancellationRequested();
             }
 
-            await outcomes.SucceededAsync(planned, scope, result, notes, settings.Time.GetElapsedTime(started));
+            await outcomes.SucceededAsync(planned, scope, result, notes, started);
             return ledger.Find(intent.Key) is { Status: EffectStatus.Succeeded } made ? made : null;
         }
         catch (Exception error) when (error is not FailpointException && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
@@ -182,7 +182,7 @@ internal sealed class EffectCalls(
                 throw;
             }
 
-            await outcomes.FailedAsync(planned, error, scope, settings.Time.GetElapsedTime(started), cancellationToken);
+            await outcomes.FailedAsync(planned, error, scope, started, cancellationToken);
             return null;
         }
     }

@@ -24,7 +24,9 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
     private readonly HashSet<string> requested = new(StringComparer.Ordinal);
     private readonly HashSet<string> started = new(StringComparer.Ordinal);
 
-    private RecordedTiming Timing => LazyInitializer.EnsureInitialized(ref field, () => new RecordedTiming(calls));
+    private RecordedTiming Timing => LazyInitializer.EnsureInitialized(ref field, () => new RecordedTiming(calls, Threads));
+
+    public AgentThreads Threads { get; } = new();
 
     public StepRecording Step => step;
 

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// Restores as much of a step's timing as its course may depend on: parallel calls end in their recorded order, and a call that its caller cancelled
 /// lasts until the caller does so again.
 /// </summary>
-internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
+internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls, AgentThreads threads)
 {
     /// <summary>How long a call waits for another branch to request the call that ended before it.</summary>
     private static readonly TimeSpan ForOtherBranches = TimeSpan.FromMilliseconds(200);
@@ -52,7 +52,8 @@ internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
         var gap = overtaking > 0 ? Gap + (GapWhenOvertaken / overtaking) : Gap;
         foreach (var turn in earlier)
         {
-            if (await Task.WhenAny(turn, Task.Delay(ForOtherBranches, TimeProvider.System)) != turn)
+            await (turn.IsCompleted ? turn : Task.WhenAny(turn, threads.IdleAfterAsync(ForOtherBranches)));
+            if (!turn.IsCompleted)
             {
                 break;
             }
@@ -60,7 +61,10 @@ internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls)
             await await turn;
         }
 
-        await Task.Delay(earlier.Count == 0 ? TimeSpan.Zero : gap, TimeProvider.System);
+        if (earlier.Count > 0)
+        {
+            await threads.IdleAfterAsync(gap);
+        }
     }
 
     private TaskCompletionSource<Task> Of(string key) => turns.GetOrAdd(key, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -72,7 +72,10 @@ public sealed partial class TestAgentContext
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // On its own thread, because a loop that retries every exception may never yield.
-        var execution = Task.Run(() => agent.ExecuteAsync(input, this, stop.Token), CancellationToken.None);
+        var execution = Task.Run(
+            () => Course.Threads.TrackAsync(() => agent.ExecuteAsync(input, this, stop.Token)),
+            CancellationToken.None
+        );
         if (await Task.WhenAny(execution, Suspension.Ignored).WaitAsync(cancellationToken) != execution)
         {
             await stop.CancelAsync();

@@ -203,14 +203,34 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
     {
         static async Task<string> Code(Order order, AgentContext context)
         {
-            var decided = new TaskCompletionSource();
-            var slow = context.Read("slow", null, async _ => await decided.Task.ContinueWith(_ => "slow", TaskScheduler.Default));
-            var winner = await await Task.WhenAny(
-                slow,
-                context.Read("fast", null, token => Task.Delay(50, token).ContinueWith(_ => "fast", TaskScheduler.Default))
+            var (started, decided) = (new TaskCompletionSource(), new TaskCompletionSource());
+            var slow = context.Read(
+                "slow",
+                null,
+                async _ =>
+                {
+                    started.SetResult();
+                    await decided.Task;
+                    return "slow";
+                }
             );
+            Stall();
+            var fast = context.Read(
+                "fast",
+                null,
+                async _ =>
+                {
+                    await started.Task;
+                    return await NotInReplay(context, "fast");
+                }
+            );
+            Stall();
+            var winner = await await Task.WhenAny(slow, fast);
             decided.SetResult();
             return winner;
+
+            // Holds the thread for longer than the replay's timers, as a busy machine may.
+            void Stall() => SpinWait.SpinUntil(() => context is not TestAgentContext || slow.IsCompleted, 400);
         }
 
         (await ReplayAsync(await recorder.RecordAsync(Code), Code)).ShouldBe("fast");
