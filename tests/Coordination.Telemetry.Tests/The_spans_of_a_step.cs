@@ -35,14 +35,14 @@ public sealed class The_spans_of_a_step : IAsyncDisposable
     public async Task Mark_a_failed_effect_its_step_and_its_run_by_code_without_the_message()
     {
         await RunAsync(context =>
-            context.Effect("pay", EffectClass.Keyed, new { }, (_, _) => throw new PermanentFailure("Card 4111 is blocked."))
+            context.Effect("pay", EffectClass.Keyed, new { }, (_, _) => throw new PermanentFailure("Card visa-4111 is blocked."))
         );
 
         var failed = spans.Where(span => span.Status == ActivityStatusCode.Error).ToList();
         failed.Select(span => span.DisplayName).ShouldBe(["execute_tool pay", "step agent", "process step.failed.v1"], ignoreOrder: true);
         failed.Select(span => span.GetTagItem("error.type")).Distinct().ShouldBe([ReasonCode.NonRetryable]);
         Named("step agent").Single().GetTagItem("coordination.incident_id").ShouldNotBeNull();
-        string.Concat(spans.Select(span => span.StatusDescription + string.Concat(span.TagObjects))).ShouldNotContain("4111");
+        string.Concat(spans.Select(span => span.StatusDescription + string.Concat(span.TagObjects))).ShouldNotContain("visa-4111");
     }
 
     [Fact]

@@ -78,6 +78,7 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
 
         Writable.ShouldBeSubsetOf(changed);
         (await intruders.Owner.ReadAsync(history)).ShouldBe(before);
+        await UnblockAsync(runs[1]);
         var letters = intruders.Street.Host<IDeadLetters>();
         foreach (var letter in await letters.ListAsync(new LetterFilter(), 1_000, Cancel))
             await letters.RetryAsync(letter.Id, "ada", Cancel);
@@ -103,6 +104,40 @@ public sealed class After_any_transactions_of_a_team(Intruders intruders) : ICla
         }
         (await BrokenPagesAsync(runs[1])).ShouldBeEmpty();
     }
+
+    /// <summary>A limit of isolation, which the random transactions reach by chance.</summary>
+    [Fact]
+    public async Task Its_postponed_ordered_message_delays_only_a_run_in_which_it_has_a_step()
+    {
+        var (foreign, shared) = (await intruders.VictimAsync(), await intruders.VictimAsync(withNear: true));
+        await intruders
+            .As("near")
+            .ReadAsync(
+                $"""
+                INSERT INTO coordination.outbox (message_id, due_at, created_at, group_id, ordered, message_type, destination, endpoint, content_type, body, meta, mandatory, attempts)
+                SELECT gen_random_uuid(), now() + interval '1 day', now(), run, TRUE, '', '', '', '', '', json_build_object()::text, FALSE, 0
+                FROM unnest(ARRAY['{foreign}', '{shared}']::uuid[]) run RETURNING ''
+                """
+            );
+
+        intruders.Street.Open(shared);
+        await intruders.UntilAsync(
+            $"SELECT '' FROM coordination.run_history WHERE run_id = '{shared}' AND step_id = 'slow' AND type = 'step-completed'"
+        );
+        await intruders.ShouldCompleteAsync(foreign);
+        (
+            await intruders.Owner.ReadAsync($"SELECT '' FROM coordination.step_claim WHERE run_id = '{shared}' AND step_id = 'last'")
+        ).ShouldBeEmpty();
+
+        await UnblockAsync(shared);
+        await intruders.ShouldCompleteAsync(shared);
+    }
+
+    /// <summary>Takes near's outbox rows out of the order of a run in which it has a step. One that is due tomorrow would block the run until then.</summary>
+    private async Task UnblockAsync(Guid run) =>
+        await intruders.Owner.ReadAsync(
+            $"UPDATE coordination.outbox SET ordered = FALSE WHERE group_id = '{run}' AND ordered AND written_by = '{intruders.Street.Logins["near"].Name}' RETURNING ''"
+        );
 
     /// <summary>The monitor's pages that fail: those about the installation, and those about a run in which an intruder has a step.</summary>
     private async Task<IReadOnlyList<string>> BrokenPagesAsync(Guid run)
