@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
@@ -31,16 +32,25 @@ internal sealed class PayingAgent(PayingTeams teams) : IAgent<Purchase, Purchase
         using var model = new FixedModel(input.Pause == Purchase.InCall ? gate : Task.CompletedTask);
         List<int> trips = [];
         for (var number = 0; number < input.Effects; number++)
-            trips.Add(await teams.Counter.CountAsync(() => context.Effect(Note, new { number }, (_, _) => Task.FromResult(true))));
+            trips.Add(await RoundTripsAsync(context, () => context.Effect(Note, new { number }, (_, _) => Task.FromResult(true))));
         for (var number = 0; number < input.Calls; number++)
         {
             // The estimate is 1,000 input tokens, like the usage.
             ChatMessage[] prompt = [new(ChatRole.User, $"{number}".PadRight(2_984))];
-            trips.Add(await teams.Counter.CountAsync(() => context.Ask(model, prompt, new ChatOptions { MaxOutputTokens = 100 })));
+            trips.Add(await RoundTripsAsync(context, () => context.Ask(model, prompt, new ChatOptions { MaxOutputTokens = 100 })));
         }
         if (input.Pause == Purchase.AtEnd)
             await gate.WaitAsync(cancellationToken);
         return new Purchased((await context.BudgetLeftAsync()).Usd, trips);
+    }
+
+    /// <summary>Counts the requests that name the run or charge a budget. The worker's polls and lease renewals do neither.</summary>
+    private async Task<int> RoundTripsAsync(AgentContext context, Func<Task> call)
+    {
+        string[] markers = [Encoding.Latin1.GetString(context.RunId.ToByteArray(bigEndian: true)), "coordination.charge("];
+        return (await teams.Counter.RecordAsync(call)).Count(request =>
+            markers.Any(marker => request.Contains(marker, StringComparison.Ordinal))
+        );
     }
 
     private sealed class FixedModel(Task ready) : IChatClient

@@ -49,7 +49,8 @@ public sealed class PayingTeams(Intruders intruders) : IAsyncLifetime
         await LimitAsync(GoldsScope, Plenty);
         await LimitAsync(TinsScope, Plenty);
 
-        var counted = new NpgsqlConnectionStringBuilder(street.Logins["tin"].Database);
+        // Without TLS and prepared statements, the counter sees the SQL of every request.
+        var counted = new NpgsqlConnectionStringBuilder(street.Logins["tin"].Database) { SslMode = SslMode.Disable, MaxAutoPrepare = 0 };
         Counter = new RoundTripCounter(counted.Host!, counted.Port);
         (counted.Host, counted.Port) = ("127.0.0.1", Counter.Port);
         Gold = await StartAsync("gold", street.Logins["gold"].Database, "gold-work");

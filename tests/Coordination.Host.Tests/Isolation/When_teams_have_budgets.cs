@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Testing;
 using Coordination.Workers;
 using Npgsql;
 using static Coordination.Host.Tests.Isolation.PayingTeams;
@@ -175,27 +174,26 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
     public async Task A_call_without_a_budget_makes_two_round_trips_like_an_unpaid_effect_and_a_covered_call_three()
     {
         const int Each = 30;
-        var (effects, calls, covered) = (new List<int>(), new List<int>(), new List<int>());
+        var started = TimeProvider.System.GetTimestamp();
 
-        // The worker's polls and lease renewals add to some counts, and on a busy machine to all of a series. They never subtract.
-        await Eventually.Until(
-            async () =>
-            {
-                var free = await RoundTripsAsync("tin-free", new Purchase(Each, Effects: Each));
-                effects.AddRange(free.Take(Each));
-                calls.AddRange(free.Skip(Each));
-                covered.AddRange(await RoundTripsAsync("tin-work", new Purchase(Each)));
-                return effects.Min() <= 2 && calls.Min() <= 2 && covered.Min() <= 3;
-            },
-            TimeSpan.FromMinutes(3),
-            "calls with no more round trips than they need",
-            Cancel
-        );
+        var requests = await teams.Counter.RecordAsync(async () =>
+        {
+            (await RoundTripsAsync("tin-free", new Purchase(Each, Effects: Each))).ShouldBe(Enumerable.Repeat(2, 2 * Each));
+            (await RoundTripsAsync("tin-work", new Purchase(Each))).ShouldBe(Enumerable.Repeat(3, Each));
+        });
 
-        (effects.Min(), calls.Min(), covered.Min()).ShouldBe((2, 2, 3));
+        // The cache of budgets is refreshed at most twice a second, however many calls there are.
+        var maxRefreshes = 2 + (int)(2 * TimeProvider.System.GetElapsedTime(started).TotalSeconds);
+        requests.Count(request => request.Contains("budget_coverage", StringComparison.Ordinal)).ShouldBeLessThanOrEqualTo(maxRefreshes);
 
+        // Another team submits, so that its polls for the run's end do not pass the counter.
         async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase) =>
-            OutputOf(await CompletedAsync(teams.Tin, await teams.Tin.SubmitAsync(PlanOf(agentType, purchase), null, Cancel))).RoundTrips;
+            OutputOf(
+                await CompletedAsync(
+                    intruders.Street.Shop,
+                    await intruders.Street.Shop.SubmitAsync(PlanOf(agentType, purchase), null, Cancel)
+                )
+            ).RoundTrips;
     }
 
     private static async Task<RunInfo> CompletedAsync(RunClient client, Guid run)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace Coordination.Persistence.Tests;
 
@@ -9,7 +10,8 @@ internal sealed class RoundTripCounter : IAsyncDisposable
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource ending = new();
     private readonly (string Host, int Port) target;
-    private int count;
+    private readonly Lock gate = new();
+    private readonly List<StringBuilder> requests = [];
 
     public RoundTripCounter(string host, int port)
     {
@@ -20,11 +22,23 @@ internal sealed class RoundTripCounter : IAsyncDisposable
 
     public int Port => ((IPEndPoint)listener.LocalEndpoint).Port;
 
-    public async Task<int> CountAsync(Func<Task> work)
+    /// <summary>Counts all round trips during the work. Use it only for a client without background services.</summary>
+    public async Task<int> CountAsync(Func<Task> work) => (await RecordAsync(work)).Count;
+
+    /// <summary>Returns what the client sent in each round trip during the work, decoded as Latin-1.</summary>
+    public async Task<IReadOnlyList<string>> RecordAsync(Func<Task> work)
     {
-        Interlocked.Exchange(ref count, 0);
+        int first;
+        lock (gate)
+        {
+            first = requests.Count;
+        }
+
         await work();
-        return Volatile.Read(ref count);
+        lock (gate)
+        {
+            return [.. requests.Skip(first).Select(request => request.ToString())];
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -55,32 +69,39 @@ internal sealed class RoundTripCounter : IAsyncDisposable
         client.NoDelay = true;
         await server.ConnectAsync(target.Host, target.Port, ending.Token);
         var answered = true;
+        var request = new StringBuilder();
         await Task.WhenAny(
             CopyAsync(
                 client.GetStream(),
                 server.GetStream(),
-                () =>
+                sent =>
                 {
-                    if (answered)
+                    lock (gate)
                     {
-                        answered = false;
-                        Interlocked.Increment(ref count);
+                        if (answered)
+                        {
+                            answered = false;
+                            request = new StringBuilder();
+                            requests.Add(request);
+                        }
+
+                        request.Append(Encoding.Latin1.GetString(sent.Span));
                     }
                 }
             ),
-            CopyAsync(server.GetStream(), client.GetStream(), () => answered = true)
+            CopyAsync(server.GetStream(), client.GetStream(), _ => answered = true)
         );
         client.Dispose();
     }
 
-    private async Task CopyAsync(NetworkStream from, NetworkStream to, Action passed)
+    private async Task CopyAsync(NetworkStream from, NetworkStream to, Action<ReadOnlyMemory<byte>> passed)
     {
         var buffer = new byte[64 * 1024];
         try
         {
             while (await from.ReadAsync(buffer, ending.Token) is > 0 and var length)
             {
-                passed();
+                passed(buffer.AsMemory(0, length));
                 await to.WriteAsync(buffer.AsMemory(0, length), ending.Token);
             }
         }
