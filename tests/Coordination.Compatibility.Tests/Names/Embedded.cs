@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Coordination.Monitor;
@@ -16,9 +17,9 @@ public sealed class Embedded : IAsyncLifetime
 {
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-names-");
     private readonly ConcurrentDictionary<Instrument, bool> instruments = new();
-    private readonly ConcurrentDictionary<(string Span, string Tag), bool> spans = new();
     private readonly ActivityListener tracing = new();
     private readonly MeterListener measuring = new();
+    private ImmutableHashSet<(string Span, string Tag)> spans = [];
     private WebApplication? app;
 
     public string Database => Path.Combine(folder.FullName, "coordination.db");
@@ -30,7 +31,7 @@ public sealed class Embedded : IAsyncLifetime
     public IEnumerable<Instrument> Instruments => instruments.Keys;
 
     /// <summary>Names of spans with their tags, and each once without.</summary>
-    public IEnumerable<(string Span, string Tag)> Spans => spans.Keys;
+    public IEnumerable<(string Span, string Tag)> Spans => Volatile.Read(ref spans);
 
     public async ValueTask InitializeAsync()
     {
@@ -49,7 +50,7 @@ public sealed class Embedded : IAsyncLifetime
         await app.StartAsync();
         Monitor.BaseAddress = new Uri($"{app.Urls.First()}/coordination/api/v1/");
         await Eventually.Until(
-            async () => (await Services.GetRequiredService<RunClient>().GetAgentTypesAsync()).Count >= 7,
+            async () => (await Services.GetRequiredService<RunClient>().GetAgentTypesAsync()).Count >= Fleet.AgentTypes,
             TimeSpan.FromSeconds(30),
             "the agents"
         );
@@ -76,9 +77,7 @@ public sealed class Embedded : IAsyncLifetime
         {
             // After the first word comes which message or agent.
             var name = span.OperationName.Split(' ')[0];
-            spans[(name, "")] = true;
-            foreach (var tag in span.TagObjects)
-                spans[(name, tag.Key)] = true;
+            ImmutableInterlocked.Update(ref spans, seen => seen.Add((name, "")).Union(span.TagObjects.Select(tag => (name, tag.Key))));
         };
         ActivitySource.AddActivityListener(tracing);
         measuring.InstrumentPublished = (instrument, _) =>

@@ -8,6 +8,8 @@ namespace Coordination.Compatibility.Tests.Names;
 /// <summary>Agents and voters that leave work of every kind for people.</summary>
 internal static class Fleet
 {
+    public const int AgentTypes = 10;
+
     /// <summary>Undone: the clerk's work.</summary>
     public static RunPlan Fails { get; } =
         Plan.Named("fails")
@@ -23,6 +25,13 @@ internal static class Fleet
             .AddVoter<SaysYes>("says-yes", voter => voter.Inline = true)
             .AddVoter<SaysNo>("says-no", voter => voter.Inline = true)
             .AddVoter<Abstains>("abstains", voter => voter.Inline = true);
+        services
+            .AddAgent<Newsroom.Reporter>("reporter", agent => agent.KeepPrompts = true)
+            .AddAgent<Newsroom.Editor>("editor")
+            .AddAgent<Newsroom.Counter>("counter", agent => (agent.Contract, agent.Owner) = ("count.v1", "desk"))
+            .AddBackend("primary")
+            .AddBackend("spare")
+            .AddModelPrice(Newsroom.ScriptedModel.Name, ModelPrice.FromUsd(input: 2m, output: 10m));
         services.AddRunClient();
     }
 

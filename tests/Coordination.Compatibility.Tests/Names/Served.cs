@@ -57,7 +57,7 @@ public sealed class Served : IAsyncLifetime
                 host.IsCompleted
                 || (
                     (await RunAsync($"coordination health --url {Url}")).ExitCode == 0
-                    && (await Agents.GetRequiredService<RunClient>().GetAgentTypesAsync()).Count >= 7
+                    && (await Agents.GetRequiredService<RunClient>().GetAgentTypesAsync()).Count >= Fleet.AgentTypes
                 ),
             Patience,
             "the host and the agents"
@@ -79,8 +79,8 @@ public sealed class Served : IAsyncLifetime
         File.Delete(consensus);
     }
 
-    internal Task<Typed> RunAsync(string line, string input = "") =>
-        Typed.RunAsync(line, environment, input, TestContext.Current.CancellationToken);
+    internal Task<Typed> RunAsync(string line, string input = "", LiveOutput? live = null) =>
+        Typed.RunAsync(line, environment, input, live, TestContext.Current.CancellationToken);
 
     /// <summary>The line's JSON once it is as it should be.</summary>
     internal async Task<JsonElement> UntilAsync(string line, Func<JsonElement, bool> reached)

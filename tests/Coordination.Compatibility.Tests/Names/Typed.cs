@@ -13,11 +13,12 @@ internal sealed partial record Typed(int ExitCode, string Out, string Error)
         string line,
         IReadOnlyDictionary<string, string?> environment,
         string input = "",
+        LiveOutput? live = null,
         CancellationToken cancellationToken = default
     )
     {
         using var reader = new StringReader(input);
-        await using var output = new StringWriter();
+        await using var output = live ?? new LiveOutput();
         await using var error = new StringWriter();
         var terminal = new Terminal(reader, output, error) { Environment = environment };
         var exitCode = await CoordinationCommand.RunAsync(Words(line), terminal, cancellationToken);

@@ -16,6 +16,18 @@ namespace Coordination.Compatibility.Tests.Names;
 [Trait("kind", "compatibility"), Collection(InOneProcess.Name)]
 public sealed class What_a_host_is_told(Embedded embedded)
 {
+    /// <summary>Spans that may end after their work is visible, with the tag that tells their variant.</summary>
+    private static readonly (string Span, string Tag)[] AwaitedSpans =
+    [
+        ("step", "coordination.attempt.cost_usd"),
+        ("step", "error.type"),
+        ("process", "error.type"),
+        ("compensate", ""),
+        ("vote", ""),
+        ("process", "coordination.run.status"),
+        ("process", "coordination.ballot_id"),
+    ];
+
     [Fact]
     public void Every_setting_stands_with_type_and_default()
     {
@@ -26,6 +38,7 @@ public sealed class What_a_host_is_told(Embedded embedded)
             [SettingNames.Runs] = new RunsOptions(),
             [SettingNames.Guard] = new GuardOptions(),
             [SettingNames.Monitor] = settings.Monitor,
+            [SettingNames.Mcp] = new McpSettings(),
         };
         Released.ShouldStand(
             "settings.txt",
@@ -80,13 +93,18 @@ public sealed class What_a_host_is_told(Embedded embedded)
     [Fact]
     public async Task Metrics_spans_and_health_checks_stand()
     {
+        // Only the command's host registers these.
+        using var backendGauges = new Host.Backends.BackendGauges();
+        using var lockGauges = new Host.Locks.LockGauges();
         var runs = embedded.Services.GetRequiredService<RunClient>();
         await runs.WaitAsync(await runs.SubmitAsync(Fleet.Fails), TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+        var report = Plan.Named("report").Step("write", "reporter", new Fleet.Work("a"));
+        await runs.WaitAsync(await runs.SubmitAsync(report), TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
         await embedded.Services.GetRequiredService<BallotClient>().OpenAsync(Fleet.Disputed);
         await Eventually.Until(
-            () => Task.FromResult(new[] { "step", "compensate", "vote" }.Except(embedded.Spans.Select(each => each.Span)).Any() is false),
+            () => Task.FromResult(!AwaitedSpans.Except(embedded.Spans).Any()),
             TimeSpan.FromSeconds(60),
-            "the spans of steps, of what undoes them and of votes",
+            "a span of each kind",
             TestContext.Current.CancellationToken
         );
         var checks = embedded.Services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations;

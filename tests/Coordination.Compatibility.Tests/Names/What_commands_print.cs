@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -8,9 +9,24 @@ namespace Coordination.Compatibility.Tests.Names;
 
 /// <summary>Scripts that read what <c>--json</c> prints. Every member is taken from real work, none from reading the code.</summary>
 [Trait("kind", "compatibility"), Trait("needs", "servers"), Collection(OnServers.Name)]
-public sealed class What_commands_print(Served served)
+public sealed partial class What_commands_print(Served served) : IDisposable
 {
+    /// <summary>Servers, and commands that need a state which this test does not reach.</summary>
+    private static readonly string[] NotCaptured =
+    [
+        "host",
+        "monitor",
+        "contracts accept",
+        "operations cancel",
+        "operations resume",
+        "operations suspend",
+        "runs undo",
+    ];
+
+    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-outputs-");
     private readonly Dictionary<string, List<JsonElement>> printed = new(StringComparer.Ordinal);
+
+    public void Dispose() => folder.Delete(recursive: true);
 
     [Fact]
     public async Task Every_member_of_every_json_output_stands()
@@ -29,7 +45,17 @@ public sealed class What_commands_print(Served served)
         await PrintAsync("agents show", "clerk");
         await StopsAsync();
         await TeamsAsync();
+        await ModelCallsAsync();
+        await BudgetsAsync();
+        await LocksAsync();
+        await RecordsAsync();
+        await MessagesAndFeedAsync();
+        await SchedulesAsync();
+        await McpAsync();
+        await RegistryAsync();
 
+        if (Released.Accepting)
+            What_is_typed.Commands.Except(printed.Keys).Except(NotCaptured).ShouldBeEmpty("A release needs the output of each command.");
         Released.ShouldStand("json-outputs.txt", printed.SelectMany(each => JsonItems.Of(each.Key, each.Value)));
     }
 
@@ -77,6 +103,17 @@ public sealed class What_commands_print(Served served)
         await PrintAsync("ballots show", $"{ballot}");
         await PrintAsync("ballots report", $"{ballot} review --by ada");
         await PrintAsync("ballots verify", $"{ballot}");
+        const string Policy = """{ "rule": "weighted", "threshold": "2/3" }""";
+        await Eventually.Until(
+            async () =>
+                (await served.RunAsync("coordination ballots compare - --json", Policy)).Out.Contains(
+                    "\"review\"",
+                    StringComparison.Ordinal
+                ),
+            TimeSpan.FromSeconds(60),
+            "the host to record the report"
+        );
+        await PrintAsync("ballots compare", "-", Policy);
         foreach (var file in new[] { "refund.json", "refund-weighted.json" })
             await PrintAsync("ballots simulate", Path.Combine(Released.PathOf(""), "../../../../docs/examples", file));
     }

@@ -12,6 +12,9 @@ public sealed class What_is_typed
 {
     private static RootCommand Program => CoordinationCommand.Build(new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null));
 
+    /// <summary>The full names of the commands that have no subcommands, such as <c>runs list</c>.</summary>
+    internal static IEnumerable<string> Commands => Program.Subcommands.SelectMany(Leaves);
+
     public static TheoryData<string> Shown => [.. File.ReadLines(Released.PathOf("command-lines.txt"))];
 
     [Fact]
@@ -29,6 +32,9 @@ public sealed class What_is_typed
     [Theory, MemberData(nameof(Shown))]
     public void A_line_that_the_release_showed_is_understood(string line) =>
         Program.Parse(Typed.Words(line)).Errors.Select(error => error.Message).ShouldBeEmpty();
+
+    private static IEnumerable<string> Leaves(Command command) =>
+        command.Subcommands.Count == 0 ? [command.Name] : command.Subcommands.SelectMany(Leaves).Select(leaf => $"{command.Name} {leaf}");
 
     private static IEnumerable<Item> Of(Command command, string name) =>
         [

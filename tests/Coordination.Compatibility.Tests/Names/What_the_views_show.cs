@@ -55,4 +55,24 @@ public sealed class What_the_views_show_on_postgres(Served served)
             "views-postgres.txt"
         );
     }
+
+    /// <summary>The manual tells programs in other languages to call these functions.</summary>
+    [Fact]
+    public async Task Documented_functions_keep_their_arguments_and_result_columns()
+    {
+        await using var connection = new NpgsqlConnection(served.Database);
+        await What_the_views_show.ShouldStandAsync(
+            connection,
+            """
+            with parameter as (
+              select routine_name, p.* from information_schema.routines join information_schema.parameters p using (specific_schema, specific_name)
+              where routine_schema = 'coordination' and routine_name in ('message_send'))
+            select routine_name, 'arguments', 'list' from parameter
+            union select routine_name, 'arguments.' || ordinal_position, data_type || case when parameter_default is null then ', needed' else '' end
+            from parameter where parameter_mode = 'IN'
+            union select routine_name, 'result.' || parameter_name, data_type from parameter where parameter_mode = 'OUT'
+            """,
+            "functions-postgres.txt"
+        );
+    }
 }

@@ -4,12 +4,14 @@ using System.Formats.Tar;
 namespace Coordination.Faults.Versions;
 
 /// <summary>The fleet's node program as it was at a commit, built from this clone's history into a temporary folder; disposing removes it.</summary>
+/// <remarks>COORDINATION_RELEASE_CHECKOUT may name a checkout of the commit with a finished Release build, which is then reused.</remarks>
 public sealed class EarlierVersion : IAsyncDisposable
 {
     private const string Project = "Coordination.Faults.Node";
     private readonly DirectoryInfo folder;
+    private readonly bool isTemporary;
 
-    private EarlierVersion(DirectoryInfo folder) => this.folder = folder;
+    private EarlierVersion(DirectoryInfo folder, bool isTemporary) => (this.folder, this.isTemporary) = (folder, isTemporary);
 
     public string Program => Path.Combine(folder.FullName, "artifacts", "bin", Project, "release", Project);
 
@@ -38,7 +40,16 @@ public sealed class EarlierVersion : IAsyncDisposable
             );
         }
 
-        var version = new EarlierVersion(Directory.CreateTempSubdirectory("coordination-version-"));
+        if (
+            adapt is null
+            && Environment.GetEnvironmentVariable("COORDINATION_RELEASE_CHECKOUT") is { Length: > 0 } built
+            && (await RunAsync("git", built, ct, "rev-parse", "HEAD")).Output.Trim() == commit
+        )
+        {
+            return new EarlierVersion(new DirectoryInfo(built), isTemporary: false);
+        }
+
+        var version = new EarlierVersion(Directory.CreateTempSubdirectory("coordination-version-"), isTemporary: true);
         try
         {
             var archive = Path.Combine(version.folder.FullName, "source.tar");
@@ -73,7 +84,11 @@ public sealed class EarlierVersion : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        folder.Delete(recursive: true);
+        if (isTemporary)
+        {
+            folder.Delete(recursive: true);
+        }
+
         return ValueTask.CompletedTask;
     }
 

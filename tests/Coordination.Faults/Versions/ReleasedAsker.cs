@@ -1,6 +1,6 @@
 namespace Coordination.Faults.Versions;
 
-/// <summary>No release's node program calls a model through an SDK. This adds today's asker to one, and leaves the product's code as it was released.</summary>
+/// <summary>Node programs before 0.3 call no model through an SDK. This adds today's asker to one, and leaves the product's code as it was released.</summary>
 internal static class ReleasedAsker
 {
     private const string Registration = """
@@ -15,6 +15,11 @@ internal static class ReleasedAsker
 
     private static void Adapt(string today, string released)
     {
+        if (File.Exists(Path.Combine(released, "Backends", "Asker.cs")))
+        {
+            return;
+        }
+
         foreach (var file in (string[])["Outside/Models.cs", "Backends/Asker.cs"])
         {
             File.Copy(Path.Combine(today, file), Path.Combine(released, Path.GetFileName(file)));

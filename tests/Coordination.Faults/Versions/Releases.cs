@@ -9,5 +9,6 @@ public static class Releases
         {
             ["0.1.0"] = "17a4cd51f1bb35c8117c132c411b48a60fb4a16c",
             ["0.2.0"] = "9a96c4de66cc39551bbb6611f90ef47d0a5b9872",
+            ["0.3.205"] = "ed37d79e55c478a957e40ba3b649a08e6363ee40",
         };
 }
