@@ -1,24 +1,29 @@
 #!/usr/bin/env bash
-# Builds everything and runs every test. ./test.sh --help tells the rest.
+# Builds the solution and runs its tests. See ./test.sh --help.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
 usage() {
     cat <<'TEXT'
-usage: ./test.sh --quick [PROJECT]
-       ./test.sh [--unit | --containers | --native | --both] [--full [PART]] [--unsteady NAME…] [--requirements] [--servers] [--help]
+usage: ./test.sh
+       ./test.sh --quick [PROJECT]
+       ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [PART]] [--unsteady NAME…]
+                 [--requirements] [--servers] [--help]
 
-Builds the solution with the monitor's page, checks the formatting and runs every test project (tests/*Tests). The page's
-tests open it in Chromium; Node.js, Chromium and its fonts are installed with apt-get if they are missing (root or sudo).
-Broker and database tests run on real servers:
+Without an option: the short run, under ten minutes on two cores. It makes a Debug build, and runs most server-free tests and,
+on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The servers run in containers where a Docker engine
+answers. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
-  (nothing)       in containers where a Docker engine answers, else on native servers
-  --containers    in containers, by Testcontainers; fails without a Docker engine
-  --native        on private RabbitMQ and PostgreSQL processes of this machine; their packages are
-                  installed with apt-get if they are missing (root or sudo); without the tests that
-                  need containers, which are a broker cluster's
-  --both          everything as with (nothing), and on native servers what depends on a server's version or start
-  --unit          only the tests that need no server and no browser
+The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
+Node.js and, except for --unit, Chromium, its fonts and Python's pika with apt-get if these are missing.
+
+  --all           every test except the long forms, in about half an hour; the servers are chosen as for the short run
+  --containers    --all in containers; fails without a Docker engine
+  --native        --all on private server processes, without the tests that need containers
+  --both          --all in containers, and on private processes the tests that depend on a server's version or start
+  --unit          every test that needs no server and no browser
+  --shard I/N     limits these five to every Nth test project, beginning with the Ith, for parallel CI jobs
+
   --servers       prints which servers the other options would use, and does nothing else
 
   --quick [PROJECT]  an incremental Debug build and the server-free tests of the projects with uncommitted changes (if there
@@ -44,14 +49,14 @@ Broker and database tests run on real servers:
                     mcp         the MCP conformance suite and the TypeScript client, on a Node.js from npm
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
-  --full          everything above, one after the other: about five hours
-  --unsteady NAME…   runs these tests twenty times; one failure is red, and so is a name that no test has
-  --requirements  prints id, number of tests and result of each requirement, from the last run
-                  (which is made first if there is none)
+  --full          --all and every long form: about five hours
+  --unsteady NAME…   runs these tests twenty times; one failure fails the run, and so does an unknown name
+  --requirements  prints id, number of tests and result of each requirement, from the last run of --all
+                  (which is made first if there is none); tests/requirements.md explains the ids
 
-A test that fails runs once more, alone. If it passes then, the lines before the last name it as unsteady. Tests that look for
-counterexamples, or that hold a promise about compatibility or security, get no second chance, unless their server did not answer.
-More than three unsteady tests are red, and so is a test program that crashes, runs too long or has no test.
+A failed test is rerun once, alone. If it passes, the summary lists it as unsteady (flaky). Property, compatibility and security
+tests are rerun only if their server did not respond. More than three unsteady tests fail the run, and so does a test program
+that crashes, exceeds its time limit or has no test.
 
 A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
 the exit code is 0 only if nothing failed and nothing was skipped.
@@ -61,16 +66,26 @@ Needed beforehand: the .NET SDK that global.json names.
 TEXT
 }
 
+trap 'exit 130' INT
 say() { printf '%s %s\n' "$(date +%T)" "$*"; }
 die() { printf 'test.sh: %s\n' "$*" >&2; exit 2; }
 
-want=auto project= only_servers=no requirements=no full=no part= unsteady=()
+want=auto all=no shard='' project='' only_servers=no requirements=no full=no part='' unsteady=()
+short=no
+[ $# -gt 0 ] || short=yes
 while [ $# -gt 0 ]; do
     case $1 in
     --quick | --unit | --containers | --native | --both)
         [ "$want" = auto ] || [ "--$want" = "$1" ] || die "$1 and --$want exclude each other"
         want=${1#--}
         if [ "$want" = quick ]; then case ${2:-} in '' | -*) ;; *) project=$2; shift ;; esac; fi ;;
+    --all) all=yes ;;
+    --shard)
+        if ! [[ ${2:-} =~ ^([1-9])/([1-9])$ ]] || [ "${BASH_REMATCH[1]}" -gt "${BASH_REMATCH[2]}" ]; then
+            die "--shard needs I/N with 1 <= I <= N <= 9, such as 2/4"
+        fi
+        shard=$2
+        shift ;;
     --servers) only_servers=yes ;;
     --full)
         full=yes
@@ -86,7 +101,11 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
+if [ -n "$shard" ] && [[ $want = quick || $full = yes || $requirements = yes || ${#unsteady[@]} != 0 ]]; then
+    die "--shard goes only with --all, --containers, --native, --both and --unit"
+fi
 case $want in unit | quick)
+    [ $all = no ] || die "--all and --$want exclude each other"
     [ $full = no ] || die "--full and --$want exclude each other"
     [ $requirements = no ] || [ "$want" = unit ] || die "--requirements and --$want exclude each other"
     [ $only_servers = no ] || die "--$want uses no servers"
@@ -124,7 +143,8 @@ install_node() {
 }
 
 install_browser() {
-    has_chromium && [ -d /usr/share/fonts/truetype/dejavu ] && return 0
+    # Only a minimal Debian or Ubuntu has a browser without fonts.
+    if has_chromium && { [ -d /usr/share/fonts/truetype/dejavu ] || ! command -v apt-get >/dev/null; }; then return 0; fi
     local browser=chromium
     # Without a window: less to install, and a tenth less work.
     if [ -n "$(apt-cache policy chromium-headless-shell 2>/dev/null)" ]; then browser=chromium-headless-shell; fi
@@ -147,43 +167,29 @@ install_native_servers() {
 }
 
 # install_packages <what else helps> <package…>
-# Packages of Debian and Ubuntu start a system-wide server when they are installed; the tests start their own.
 install_packages() {
-    local otherwise=$1 missing=("${@:2}") as_root=() service policy=/usr/sbin/policy-rc.d
+    local otherwise=$1 missing=("${@:2}") as_root=()
     command -v apt-get >/dev/null || die "no ${missing[*]} here, and no apt-get to install it: $otherwise"
     if [ "$(id -u)" != 0 ]; then
         command -v sudo >/dev/null || die "installing ${missing[*]} needs root or sudo; without them $otherwise"
         as_root=(sudo)
     fi
     mkdir -p "$results"
-    say "installing ${missing[*]} with apt-get (log: artifacts/test-results/apt.log)"
-    local own_policy=no done=yes
-    if [ ! -e $policy ]; then
-        own_policy=yes
-        printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee $policy >/dev/null
-        "${as_root[@]}" chmod 755 $policy
-    fi
-    {
-        "${as_root[@]}" apt-get update -q &&
-            "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
-    } >"$results/apt.log" 2>&1 </dev/null || done=no
-    [ $own_policy = no ] || "${as_root[@]}" rm -f $policy
-    [ $done = yes ] || { tail -15 "$results/apt.log" >&2; die "apt-get could not install ${missing[*]}"; }
-    # ... and would start it at the next boot. Only services that came with this very installation are touched.
-    if [ -d /run/systemd/system ]; then
-        for service in "${missing[@]}"; do
-            "${as_root[@]}" systemctl disable --now "$service.service" >>"$results/apt.log" 2>&1 || true
-        done
-    fi
+    say "installing ${missing[*]} with apt-get; Ctrl-C lets dpkg finish first (log: artifacts/test-results/apt.log)"
+    ${as_root[@]+"${as_root[@]}"} tests/apt-install.sh "${missing[@]}" >"$results/apt.log" 2>&1 </dev/null || {
+        [ $? != 130 ] || exit 130
+        tail -15 "$results/apt.log" >&2
+        die "apt-get could not install ${missing[*]}"
+    }
 }
 
 # step <log> <command…>
 step() {
     local log=$1.log begun=$SECONDS
     shift
-    "$@" >"$results/$log" 2>&1 </dev/null || {
+    "$@" >"$results/$log" 2>&1 </dev/null 3>&- || {
         { grep -E ': error |^Error ' "$results/$log" || tail -30 "$results/$log"; } | sed 's| \[.*\]$||' | awk '!seen[$0]++ && ++lines <= 40' >&2
-        [ "$log" != format.log ] || say "dotnet csharpier format . mends this"
+        [ "$log" != format.log ] || say "dotnet csharpier format . fixes this"
         die "$* failed (whole output: artifacts/test-results/$log)"
     }
     grep 'Not checked for known vulnerabilities' "$results/$log" || true
@@ -213,14 +219,8 @@ share_compiled() {
 lint_page() { step page-lint npm --prefix src/Coordination.Monitor/web run lint; }
 test_page() { step page npm --prefix src/Coordination.Monitor/web test; }
 
-side_by_side() {
-    local other code=0
-    "$1" &
-    other=$!
-    ("$2") || code=$?
-    wait $other || code=$?
-    return $code
-}
+# A pipeline keeps both commands in the foreground, so that Ctrl-C ends both.
+side_by_side() { { "$1" >&3 | "$2"; } 3>&1; }
 
 need_dotnet() {
     command -v dotnet >/dev/null || die "no dotnet here. Install the .NET 10 SDK: https://dotnet.microsoft.com/download"
@@ -268,15 +268,25 @@ if [ $only_servers = yes ]; then
     exit
 fi
 need_dotnet
-if [ "$want" = quick ]; then
+if [ $short = yes ] || [ "$want" = quick ]; then
     # Otherwise each commit changes the version of every assembly, and all of them are compiled again.
     export CountCommits=false EnableSourceControlManagerQueries=false
+fi
+if [ $short = yes ]; then
+    choose_servers
+    prepare_servers
+    say "building"
+    step restore dotnet restore tests/short.slnf --locked-mode
+    step build dotnet build tests/short.slnf --no-restore -p:SkipWeb=true
+    exec artifacts/bin/Coordination.TestRun/debug/Coordination.TestRun short "$first"
+fi
+if [ "$want" = quick ]; then
     step runner dotnet build tests/Coordination.TestRun
     exec artifacts/bin/Coordination.TestRun/debug/Coordination.TestRun quick ${project:+"$project"}
 fi
 if [ "$want" = unit ]; then
     build
-    exec "$run" unit
+    exec "$run" unit ${shard:+--shard "$shard"}
 fi
 if [ $requirements = yes ] && [ -x "$run" ] && [ -e "$results/full/commit" ] && [ "$want" = auto ] && [ $full = no ]; then
     say "results of $(date -r "$results/full/commit" '+%F %T'), commit $(cat "$results/full/commit")"
@@ -292,11 +302,11 @@ if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}
 code=0
 if [ $full = no ] || [ -z "$part" ]; then
     # shellcheck disable=SC2086
-    "$run" ordinary "$first" $second || code=$?
+    "$run" ordinary "$first" $second ${shard:+--shard "$shard"} || code=$?
     # The runner could not begin, and has said why.
     [ $code != 2 ] || exit 2
-    git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true
+    [ -n "$shard" ] || git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true
 fi
-if [ $full = yes ]; then "$run" full "$first" $part || code=$?; fi
+if [ $full = yes ]; then "$run" full "$first" ${part:+"$part"} || code=$?; fi
 if [ $requirements = yes ]; then "$run" requirements || true; fi
 exit $code

@@ -5,6 +5,7 @@ namespace Coordination.EndToEnd.Tests;
 /// <summary>The whole program in one process, killed and started again.</summary>
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
+[Trait("tier", "ci")]
 public sealed class A_killed_sample
 {
     private const int Tickets = 60;

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Coordination.EndToEnd.Tests;
 
 /// <summary>The sample's refund ballot as a user starts it: first the majority that pays, then the policy that does not.</summary>
+[Trait("tier", "ci")]
 public sealed class Disputed_refunds
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);

@@ -53,6 +53,7 @@ public sealed class Effects_in_doubt
     [InlineData("happened", "completed", 1)]
     [InlineData("did-not-happen", "completed", 2)]
     [InlineData("compensate", "failed", 1)]
+    [Trait("tier", "smoke")]
     public async Task A_run_with_an_effect_in_doubt_waits_for_a_person_through_a_restart_and_goes_on_as_told(
         string verdict,
         string status,

@@ -2,6 +2,7 @@ namespace Coordination.Simulation.Tests;
 
 /// <summary>A checker that finds no planted bug is no evidence: each of these must be found within a thousand seeds.</summary>
 [Trait("kind", "counterexample")]
+[Trait("tier", "ci")]
 public sealed class When_a_bug_is_planted
 {
     [Fact]

@@ -32,6 +32,7 @@ public sealed class When_everything_fails
     }
 
     [Fact]
+    [Trait("tier", "ci")]
     public async Task The_same_seeds_happen_the_same_way_again()
     {
         var both = await Task.WhenAll(SimulationProcess.RunAsync("--seeds", "1-25"), SimulationProcess.RunAsync("--seeds", "1-25"));

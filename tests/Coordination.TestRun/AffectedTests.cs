@@ -47,7 +47,7 @@ internal static class AffectedTests
 
     /// <summary>The programs for a changed file, whose path is relative to the repository's root. The monitor's page has tests of its own.</summary>
     public static IReadOnlyList<TestProgram> OfFile(string path, IReadOnlyList<TestProgram> programs) =>
-        path == "test.sh" ? OfProject("Testing", programs)
+        path is "test.sh" or "tests/apt-install.sh" or "tests/short.slnf" ? OfProject("Testing", programs)
         : ProjectOf(path) is { } project && !IsOfPage(path) ? OfProject(project, programs)
         : [];
 

@@ -5,18 +5,25 @@ using Coordination.TestRun;
 // Runs the test programs that test.sh has built, and says what comes of it. The exit code is that of the run.
 const string Usage = """
     Coordination.TestRun quick [PROJECT]               builds and runs the server-free tests of the changed projects, or of this one
+    Coordination.TestRun short SERVERS                 the quick server-free tests, and the smoke tests on these servers
     Coordination.TestRun unit                          what needs no server
     Coordination.TestRun ordinary SERVERS [SERVERS]    everything on the first kind (containers, native), what depends on a server's version or start on the second
     Coordination.TestRun full SERVERS [PART]           the long forms, or one of them
     Coordination.TestRun unsteady SERVERS NAME…        these tests, twenty times each
     Coordination.TestRun requirements                  each requirement with its tests, from the last run
+    A final "--shard I/N" selects every Nth program, beginning with the Ith.
     """;
 
 var root = Directory.GetCurrentDirectory();
 if (!Directory.Exists(Path.Combine(root, "tests")))
     return Refuse($"Start it in the repository's root.\n{Usage}");
-var programs = TestProgram.All(root, args is ["quick", ..] ? "debug" : "release");
-var results = Path.Combine(root, "artifacts", "test-results", args is ["quick" or "unit" or "unsteady", ..] ? args[0] : "full");
+var configuration = args is ["quick" or "short", ..] ? "debug" : "release";
+var programs = TestProgram.All(root, configuration);
+if (args is [.. var command, "--shard", var shard])
+    (args, programs) = (command, TestProgram.Shard(programs, shard));
+var shortRun = args is ["short", ..] ? new ShortRun(root, programs) : null;
+programs = shortRun?.Programs ?? programs;
+var results = Path.Combine(root, "artifacts", "test-results", args is ["quick" or "short" or "unit" or "unsteady", ..] ? args[0] : "full");
 if (args is ["requirements"])
     return Requirements.Tell(ProjectResult.ReadAll([results]));
 
@@ -35,12 +42,14 @@ if (
 )
     return Refuse($"COORDINATION_TEST_LIMIT is \"{given}\": expected seconds, from 1 to 86400.");
 
-await using var servers = new SharedServers(root);
+// The short run publishes ports, because Docker Desktop and rootless Docker do not share the host's network.
+await using var servers = new SharedServers(root, configuration, hostNetwork: shortRun is null);
 try
 {
     IReadOnlyList<Phase>? phases = args switch
     {
         ["quick", ..] or ["unit"] => Schedule.Unit(programs),
+        ["short", var kind] => Schedule.ShortRun(programs, kind),
         ["ordinary", var first] => Schedule.Ordinary(programs, first),
         ["ordinary", var first, var second] => Schedule.Ordinary(programs, first, second, await servers.AreAlikeAsync(first, second)),
         ["full", var kind] => Schedule.Full(programs, kind),
@@ -57,7 +66,10 @@ try
 
     // --unsteady looks for flaky tests, so it retries no failure.
     var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
-    foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(verdict.Lines()))
+    string[] omitted = shortRun is null
+        ? []
+        : [$"{await shortRun.CountOmittedAsync(verdict.Results)} test methods are left to ./test.sh --all and --full"];
+    foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(omitted).Concat(verdict.Lines()))
         Console.WriteLine(line);
     return verdict.IsGreen ? 0 : 1;
 }

@@ -23,7 +23,9 @@ internal sealed class QuickRun(string root)
 
         var untested = files.Where(file => !AffectedTests.IsOfPage(file) && AffectedTests.OfFile(file, all).Count == 0).ToList();
         if (untested.Count > 0)
-            Console.WriteLine($"only ./test.sh checks {string.Join(", ", untested.Take(5))}{(untested.Count > 5 ? " and others" : "")}");
+            Console.WriteLine(
+                $"only ./test.sh --all checks {string.Join(", ", untested.Take(5))}{(untested.Count > 5 ? " and others" : "")}"
+            );
         if (files.Any(AffectedTests.IsOfPage) && !await TestPageAsync())
             return ([], 1);
         if (programs.Count == 0)

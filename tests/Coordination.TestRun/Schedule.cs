@@ -4,6 +4,7 @@ namespace Coordination.TestRun;
 /// Which tests run where, and beside which others. Their traits decide:
 /// needs=servers, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
 /// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that long form only.
+/// Only the short run reads the tier: it includes a server test with tier=smoke, and omits a server-free test with tier=ci.
 /// </summary>
 internal static class Schedule
 {
@@ -21,6 +22,20 @@ internal static class Schedule
     /// <summary>Only what needs no server and no browser.</summary>
     public static IReadOnlyList<Phase> Unit(IReadOnlyList<TestProgram> programs) =>
         [SideBySideWith("without servers", programs, "none", "unit", Short, "needs!=servers", "needs!=browser")];
+
+    /// <summary>The smoke tests, which come first so that a server that cannot start is reported early, and the quick server-free tests.</summary>
+    public static IReadOnlyList<Phase> ShortRun(IReadOnlyList<TestProgram> programs, string servers)
+    {
+        var smoke = SideBySideWith("the README's guarantees, on servers", programs, servers, servers, "tier=smoke", "needs=servers");
+        return
+        [
+            smoke with
+            {
+                Expects = [.. smoke.Parts.Select(part => part.Program.Name)],
+            },
+            SideBySideWith("without servers", programs, "none", "unit", Short, "needs!=servers", "needs!=browser", "tier!=ci"),
+        ];
+    }
 
     /// <summary>
     /// Everything on one kind of server and, where there is a second kind, what depends on the server there: on its version and start, or, where both kinds are of the

@@ -5,7 +5,7 @@ using DotNet.Testcontainers.Configurations;
 namespace Coordination.TestRun;
 
 /// <summary>One RabbitMQ and one PostgreSQL of each kind for all test programs of a run; each test takes a virtual host and a database of its own.</summary>
-internal sealed class SharedServers(string root) : IAsyncDisposable
+internal sealed class SharedServers(string root, string configuration, bool hostNetwork) : IAsyncDisposable
 {
     private readonly Dictionary<string, Task<Running>> kinds = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
@@ -19,7 +19,12 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
         lock (gate)
         {
             if (!kinds.TryGetValue(kind, out started!))
-                kinds[kind] = started = Running.StartAsync(kind == "native" ? ServerMode.Native : ServerMode.Containers, root);
+                kinds[kind] = started = Running.StartAsync(
+                    kind == "native" ? ServerMode.Native : ServerMode.Containers,
+                    root,
+                    configuration,
+                    hostNetwork
+                );
         }
         var running = await started;
         return new Dictionary<string, string>(StringComparer.Ordinal)
@@ -65,21 +70,18 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
     {
         private const int LongestCause = 160;
 
-        public static async Task<Running> StartAsync(ServerMode mode, string root)
+        public static async Task<Running> StartAsync(ServerMode mode, string root, string configuration, bool hostNetwork)
         {
             // Testcontainers would fall back to another engine than the one that DOCKER_HOST names.
             if (mode == ServerMode.Containers && !await DockerEngine.AnswersAsync(CancellationToken.None))
                 throw new ServerUnavailableException("the Docker engine does not answer: start it, or run ./test.sh --native.");
-            var rabbit = StartAsync(
-                "RabbitMQ",
-                () => RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork: true)
-            );
+            var rabbit = StartAsync("RabbitMQ", () => RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork));
             var postgres = StartAsync(
                 "PostgreSQL",
-                () => PostgresServer.StartAsync(mode, shared: true, durable: false, CancellationToken.None, hostNetwork: true)
+                () => PostgresServer.StartAsync(mode, shared: true, durable: false, CancellationToken.None, hostNetwork)
             );
             // Making the tables takes longer than most of what is tested on them.
-            await (await postgres).InstallAsync(database => MigrateAsync(root, database), CancellationToken.None);
+            await (await postgres).InstallAsync(database => MigrateAsync(root, configuration, database), CancellationToken.None);
             return new Running(await rabbit, await postgres);
 
             async Task<T> StartAsync<T>(string server, Func<Task<T>> start)
@@ -108,9 +110,9 @@ internal sealed class SharedServers(string root) : IAsyncDisposable
                 : $"{server} did not start as a local process ({cause}; details in {log}): repair its installation, or start a Docker engine and run ./test.sh --containers.";
         }
 
-        private static async Task MigrateAsync(string root, string database)
+        private static async Task MigrateAsync(string root, string configuration, string database)
         {
-            var program = Path.Combine(root, "artifacts", "bin", "Coordination.Host", "release", "coordination.dll");
+            var program = Path.Combine(root, "artifacts", "bin", "Coordination.Host", configuration, "coordination.dll");
             using var process = Process.Start(
                 new ProcessStartInfo("dotnet", [program, "migrate", "--database", database])
                 {

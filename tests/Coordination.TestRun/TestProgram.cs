@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace Coordination.TestRun;
@@ -35,6 +36,13 @@ internal sealed record TestProgram(string Name, string File)
         // As an assembly stores an attribute's short texts: each behind its length (ECMA-335, II.23.3).
         var stored = Encoding.UTF8.GetBytes($"{(char)name.Length}{name}{(char)value.Length}{value}");
         return System.IO.File.ReadAllBytes(File + ".dll").AsSpan().IndexOf(stored) >= 0;
+    }
+
+    /// <summary>Selects every Nth program, beginning with the Ith, for a <paramref name="shard"/> of the form I/N.</summary>
+    public static IReadOnlyList<TestProgram> Shard(IReadOnlyList<TestProgram> programs, string shard)
+    {
+        var numbers = Array.ConvertAll(shard.Split('/'), number => int.Parse(number, CultureInfo.InvariantCulture));
+        return [.. programs.Where((_, index) => index % numbers[1] == numbers[0] - 1)];
     }
 
     public static IReadOnlyList<TestProgram> All(string root, string configuration = "release") =>

@@ -23,6 +23,8 @@ public sealed class The_choice_of_servers : IDisposable
     [InlineData(ClientOnly, "", "native")]
     [InlineData(ClientOnly, "--both", "native")]
     [InlineData(Engine, "", "containers")]
+    [InlineData(Engine, "--all", "containers")]
+    [InlineData(Engine, "--all --native", "native")]
     [InlineData(Engine, "--both", "containers native")]
     [InlineData(Engine, "--native", "native")]
     public async Task Is_containers_only_where_an_engine_answers(string? docker, string option, string servers)

@@ -15,6 +15,28 @@ public sealed class The_schedule_of_a_run
             .ShouldBe([("side by side", "containers"), ("side by side", "native")]);
 
     [Fact]
+    public void Of_all_tests_ignores_the_tier_so_that_it_includes_what_the_short_run_omits() =>
+        Schedule
+            .Ordinary(ThisProgram, "containers", "native")
+            .Concat(Schedule.Unit(ThisProgram))
+            .SelectMany(phase => phase.Parts.SelectMany(part => part.Choice))
+            .ShouldNotContain(filter => filter.Contains("tier", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    [InlineData(9)]
+    public void Puts_each_program_into_exactly_one_shard(int shards)
+    {
+        var programs = TestProgram.All(ManualBlock.Root);
+
+        Enumerable
+            .Range(1, shards)
+            .SelectMany(shard => TestProgram.Shard(programs, $"{shard}/{shards}"))
+            .ShouldBe(programs, ignoreOrder: true);
+    }
+
+    [Fact]
     public void Repeats_several_tests_of_a_program_in_one_start_so_that_none_overwrites_the_results_of_another()
     {
         var phases = Schedule.Repeated(ThisProgram, "native", ["First(case: 1)", "Second"]);

@@ -24,6 +24,7 @@ public sealed class When_five_agents_dine : IDisposable
 
     [Fact]
     [Trait("req", "LCK-03")]
+    [Trait("tier", "ci")]
     public async Task With_locks_every_agent_eats_and_none_finds_its_fork_taken()
     {
         var output = await SampleProgram.RunAsync(folder, ["--dining", "--rounds", "2"]);

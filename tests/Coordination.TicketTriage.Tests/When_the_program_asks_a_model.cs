@@ -6,6 +6,7 @@ using TicketTriage.Agents;
 namespace Coordination.TicketTriage.Tests;
 
 /// <summary>The sample as a process, with its built-in model and through the real OpenAI SDK against the strict provider.</summary>
+[Trait("tier", "ci")]
 public sealed class When_the_program_asks_a_model : IDisposable
 {
     private const string ShippedSummary =

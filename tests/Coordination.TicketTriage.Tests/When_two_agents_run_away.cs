@@ -10,6 +10,7 @@ public sealed class When_two_agents_run_away : IDisposable
 
     [Fact]
     [Trait("req", "BKP-16")]
+    [Trait("tier", "ci")]
     public async Task The_loop_is_reported_then_held_and_the_console_shows_why_and_what_it_cost()
     {
         var output = await SampleProgram.RunAsync(folder, ["--runaway"]);

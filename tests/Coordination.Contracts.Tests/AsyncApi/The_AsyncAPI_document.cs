@@ -15,6 +15,7 @@ public sealed class The_AsyncAPI_document
     private readonly JsonNode document = JsonNode.Parse(Text)!;
 
     [Fact]
+    [Trait("tier", "ci")]
     public async Task Passes_the_official_parser_which_refuses_planted_errors()
     {
         var (wrongSchema, wrongExamples) = (document.DeepClone(), document.DeepClone());

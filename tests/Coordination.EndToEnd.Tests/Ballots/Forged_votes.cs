@@ -162,6 +162,7 @@ public sealed class Forged_votes : IAsyncLifetime
     /// <summary>Fifty workers of one voter, all of whom vote as soon as one is asked, and fifty voters nobody knows.</summary>
     [Fact]
     [Trait("req", "VOTE-03")]
+    [Trait("tier", "smoke")]
     public async Task Of_fifty_workers_of_one_voter_are_one_vote()
     {
         const int Many = 50;

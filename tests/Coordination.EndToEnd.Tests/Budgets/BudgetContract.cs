@@ -5,6 +5,7 @@ using static Coordination.EndToEnd.Tests.Budgets.Spenders;
 
 namespace Coordination.EndToEnd.Tests.Budgets;
 
+[Trait("tier", "ci")]
 public sealed class A_budget_in_a_file() : BudgetContract(onServers: false);
 
 [Trait("needs", "servers")]
@@ -42,6 +43,7 @@ public abstract class BudgetContract(bool onServers)
         fleet.Get<PriceClient>().SetAsync(models.ToDictionary(model => model, _ => ModelPrice.FromUsd(0, 10_000)), "ana", Token);
 
     [Fact, Trait("req", "BKP-15")]
+    [Trait("tier", "smoke")]
     public async Task Holds_a_run_at_its_limit_notifies_once_and_goes_on_after_a_raise()
     {
         await using var fleet = await StartAsync(onServers);

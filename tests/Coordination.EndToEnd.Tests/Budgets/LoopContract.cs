@@ -3,6 +3,7 @@ using static Coordination.EndToEnd.Tests.Budgets.Spenders;
 
 namespace Coordination.EndToEnd.Tests.Budgets;
 
+[Trait("tier", "ci")]
 public sealed class A_loop_in_a_file() : LoopContract(onServers: false);
 
 [Trait("needs", "servers")]

@@ -11,6 +11,7 @@ public sealed class Locks_between_hosts
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact, Trait("req", "STA-01"), Trait("req", "LCK-03")]
+    [Trait("tier", "smoke")]
     public async Task Lose_no_update_whatever_the_order_of_their_names()
     {
         await using var fleet = await StartAsync(onServers: true, processes: 2);

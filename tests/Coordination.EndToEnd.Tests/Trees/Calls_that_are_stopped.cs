@@ -14,6 +14,7 @@ namespace Coordination.EndToEnd.Tests.Trees;
 /// <summary>Somebody stops a tool, a model, or all that an owner has: what makes no such call goes on, and the time of the others stands still.</summary>
 /// <remarks>A run must come to its stopped call before its deadline of a few seconds, or it expires by right.</remarks>
 [Trait("req", "BKP-06"), Trait("req", "REG-01"), Trait("run", "alone")]
+[Trait("tier", "ci")]
 public sealed class Calls_that_are_stopped : IAsyncDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);

@@ -17,6 +17,7 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     [Theory]
     [InlineData("near")]
     [InlineData("far")]
+    [Trait("tier", "smoke")]
     public async Task It_cannot_claim_a_step_that_the_host_did_not_assign_to_it(string team)
     {
         var run = await intruders.VictimAsync("secret");
@@ -55,6 +56,7 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
     }
 
     [Fact]
+    [Trait("tier", "smoke")]
     public async Task It_claims_the_compensation_of_another_team_s_step_and_reads_nothing_of_the_step()
     {
         var plan = Plan.Named("undone")

@@ -12,6 +12,7 @@ public sealed class A_fleet_in_virtual_time
     [InlineData(20, 30, 17, 3)]
     [InlineData(5, 2, 50, 4)]
     [InlineData(200, 4, 150, 5)]
+    [Trait("tier", "ci")]
     public void Learns_a_hidden_limit(int limit, int processes, int agents, int seed)
     {
         var fleet = new SimulatedFleet(seed);

@@ -4,6 +4,7 @@ using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Backends;
 
+[Trait("tier", "ci")]
 public sealed class When_a_backend_has_limits
 {
     private static readonly EffectTool Lookup = new("lookup", EffectClass.Pure) { Backend = "main" };

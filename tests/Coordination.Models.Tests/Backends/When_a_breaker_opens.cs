@@ -5,6 +5,7 @@ using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Backends;
 
+[Trait("tier", "ci")]
 public sealed class When_a_breaker_opens
 {
     [Fact, Trait("req", "UPS-03"), Trait("req", "UPS-05"), Trait("req", "UPS-06"), Trait("req", "RTY-10")]

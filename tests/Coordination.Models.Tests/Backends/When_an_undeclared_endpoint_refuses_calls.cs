@@ -4,6 +4,7 @@ using Coordination.Workers;
 
 namespace Coordination.Models.Tests.Backends;
 
+[Trait("tier", "ci")]
 public sealed class When_an_undeclared_endpoint_refuses_calls
 {
     [Theory, Trait("req", "UPS-12")]

@@ -10,6 +10,7 @@ namespace Coordination.Models.Tests.Differential;
 
 /// <summary>Seeded random conversations, each held three times: by the SDK alone, through the library, and with a restart after every turn.</summary>
 [Trait("kind", "counterexample"), Trait("req", "WAL-04")]
+[Trait("tier", "ci")]
 public sealed class Any_conversation
 {
     private static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COORDINATION_CONVERSATIONS") ?? "15");

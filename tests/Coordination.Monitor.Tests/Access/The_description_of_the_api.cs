@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Monitor.Tests.Access;
 
 /// <summary>The OpenAPI document is committed, and the page's own types name the same members.</summary>
+[Trait("tier", "ci")]
 public sealed partial class The_description_of_the_api
 {
 #if !DEBUG

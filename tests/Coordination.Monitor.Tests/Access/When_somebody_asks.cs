@@ -12,6 +12,7 @@ namespace Coordination.Monitor.Tests.Access;
 
 /// <summary>Who is let in, and what is refused.</summary>
 [Trait("kind", "security")]
+[Trait("tier", "ci")]
 public sealed class When_somebody_asks
 {
     private static readonly string[] Roles = ["", "viewer", "operator", "approver", "admin", "payload-reader"];

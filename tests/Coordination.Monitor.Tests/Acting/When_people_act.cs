@@ -415,6 +415,7 @@ public abstract class When_people_act(bool postgres)
         Eventually.Until(condition, TimeSpan.FromSeconds(30), what, TestContext.Current.CancellationToken);
 }
 
+[Trait("tier", "ci")]
 public sealed class When_people_act_on_SQLite() : When_people_act(postgres: false);
 
 [Trait("needs", "servers")]

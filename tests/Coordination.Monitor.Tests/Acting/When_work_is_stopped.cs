@@ -177,6 +177,7 @@ public abstract class When_work_is_stopped(bool postgres)
     }
 }
 
+[Trait("tier", "ci")]
 public sealed class When_work_is_stopped_on_SQLite() : When_work_is_stopped(postgres: false);
 
 [Trait("needs", "servers")]

@@ -195,6 +195,7 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
     }
 }
 
+[Trait("tier", "ci")]
 public sealed class When_backends_are_in_use_on_SQLite() : When_backends_are_in_use(postgres: false);
 
 [Trait("needs", "servers")]

@@ -233,6 +233,7 @@ public abstract class When_runs_cost_money(bool postgres) : IAsyncLifetime
         value.GetProperty(name).Deserialize<Spend>(MonitorJson.Options) ?? Spend.None;
 }
 
+[Trait("tier", "ci")]
 public sealed class When_runs_cost_money_on_SQLite() : When_runs_cost_money(postgres: false);
 
 [Trait("needs", "servers")]

@@ -152,6 +152,7 @@ public abstract class When_nobody_looks(bool postgres)
         Eventually.Until(reached, Patience, what, TestContext.Current.CancellationToken);
 }
 
+[Trait("tier", "ci")]
 public sealed class When_nobody_looks_on_SQLite() : When_nobody_looks(postgres: false);
 
 [Trait("needs", "servers")]

@@ -169,6 +169,7 @@ public abstract class When_real_agents_work(bool postgres)
     }
 }
 
+[Trait("tier", "ci")]
 public sealed class When_real_agents_work_embedded() : When_real_agents_work(postgres: false);
 
 [Trait("needs", "servers")]

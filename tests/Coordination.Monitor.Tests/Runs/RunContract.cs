@@ -470,6 +470,7 @@ public abstract class RunContract
     private protected static Guid Id(JsonElement row) => row.GetProperty("runId").GetGuid();
 }
 
+[Trait("tier", "ci")]
 public sealed class RunsOnSqlite : RunContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);

@@ -122,6 +122,7 @@ public abstract class RunFactsContract
     }
 }
 
+[Trait("tier", "ci")]
 public sealed class RunFactsOnSqlite : RunFactsContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);

@@ -48,6 +48,7 @@ public abstract class StandstillContract
     }
 }
 
+[Trait("tier", "ci")]
 public sealed class StandstillOnSqlite : StandstillContract
 {
     private protected override Task<MonitorHost> StartAsync(Action<HostSetting>? set = null) => MonitorHost.EmbeddedAsync(set);

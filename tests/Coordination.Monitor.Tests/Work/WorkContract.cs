@@ -485,6 +485,7 @@ public abstract class WorkContract
         )[0];
 }
 
+[Trait("tier", "ci")]
 public sealed class EmbeddedWork : WorkContract
 {
     private protected override Task<WorkHost> StartAsync() => WorkHost.EmbeddedAsync();

@@ -68,6 +68,7 @@ public sealed class Redelivery_embedded : Redelivery
 
 [Trait("needs", "servers")]
 [Trait("depends", "server-version")]
+[Trait("tier", "smoke")]
 public sealed class Redelivery_on_broker_and_database : Redelivery
 {
     protected override async ValueTask<Installation> InstallAsync() => await Real.CreateAsync();

@@ -83,6 +83,7 @@ public sealed class BallotEndingTests
 
     [Fact]
     [Trait("req", "VOTE-10")]
+    [Trait("tier", "ci")]
     public void A_debate_whose_reasons_are_too_long_for_a_message_shows_less_of_them_and_goes_on()
     {
         var ballot = BallotScript.Of(20, Ballots.Policy() with { DebateRounds = 1 });

@@ -5,6 +5,7 @@ namespace Coordination.Sagas.Tests.Consensus;
 
 /// <summary>Random ballots under random messages: what must hold whatever comes in whatever order. <see cref="BallotScript"/> checks every state.</summary>
 [Trait("kind", "counterexample")]
+[Trait("tier", "ci")]
 public sealed class BallotPropertyTests
 {
     private static readonly int Iterations = int.TryParse(

@@ -10,6 +10,7 @@ namespace Coordination.Sagas.Tests.Consensus;
 /// <summary>Every honest record verifies, whenever it was written; and none does with a line that says something else.</summary>
 [Trait("req", "VOTE-19")]
 [Trait("kind", "counterexample")]
+[Trait("tier", "ci")]
 public sealed class BallotReplayTests
 {
     // A tenth of what is asked for: each of the four properties takes 40 ms a ballot, and the long form has an hour.

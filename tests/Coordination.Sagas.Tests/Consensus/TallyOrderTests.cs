@@ -6,6 +6,7 @@ namespace Coordination.Sagas.Tests.Consensus;
 /// <summary>No order of arrival matters: a ballot that closes early has the outcome it would have had with all votes.</summary>
 [Trait("req", "VOTE-04")]
 [Trait("kind", "counterexample")]
+[Trait("tier", "ci")]
 public sealed class TallyOrderTests(ITestOutputHelper output)
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 5, 12, 0, 0, TimeSpan.Zero);

@@ -202,6 +202,7 @@ public abstract partial class HostedRuns
     }
 
     [Fact]
+    [Trait("tier", "ci")]
     public async Task A_message_for_an_unknown_run_is_parked_with_its_reason()
     {
         await using var host = await StartAsync();

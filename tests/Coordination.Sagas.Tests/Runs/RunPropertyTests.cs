@@ -66,6 +66,7 @@ public sealed class RunPropertyTests
     [Trait("req", "CTR-09")]
     [Trait("req", "WAL-10")]
     [Trait("req", "LCK-04")]
+    [Trait("tier", "ci")]
     public void Every_run_keeps_its_promises_whatever_happens_in_whatever_order() =>
         Gen.Select(AnyPlan, Gen.Int[0, int.MaxValue].Array[0, 60])
             .Sample(

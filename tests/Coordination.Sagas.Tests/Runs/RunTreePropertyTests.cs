@@ -5,6 +5,7 @@ namespace Coordination.Sagas.Tests.Runs;
 /// <summary>Random trees of runs that fail, are cancelled and undone in any order.</summary>
 [Trait("kind", "counterexample")]
 [Trait("req", "BKP-06")]
+[Trait("tier", "ci")]
 public sealed class RunTreePropertyTests
 {
     private static readonly Gen<int[]> Choices = Gen.Int[0, 5039].Array[0, 250];

@@ -1,0 +1,56 @@
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: ./test.sh ${{ matrix.options }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        # The short run, and everything that .ci/run runs, in four parts.
+        options: ["", --both --shard 1/4, --both --shard 2/4, --both --shard 3/4, --both --shard 4/4]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The version number counts commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: ./test.sh ${{ matrix.options }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-results-${{ strategy.job-index }}
+          path: |
+            artifacts/test-results
+            artifacts/fault-reports
+
+  windows:
+    name: Line ends in a Windows checkout
+    runs-on: windows-latest
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - shell: bash
+        run: if git ls-files --eol | grep w/crlf; then exit 1; fi
