@@ -35,7 +35,7 @@ and the remaining steps with --step. COORDINATION_RELEASE_CHECKOUT may name a ch
 release with a finished Release build, which saves building it again.
 
 Afterwards:
-  1. Add the stored data to StoredRelease.All, and a test that runs the compiled library.
+  1. Add a test that runs the compiled library.
   2. Update the table of versions in the manual's packages.md.
   3. Run ./test.sh --all, review the changes and commit them.
   4. Push the branch and the tag. Build the packages from the tagged commit.
