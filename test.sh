@@ -92,7 +92,7 @@ while [ $# -gt 0 ]; do
         case ${2:-} in '' | -*) ;; *) part=$2; shift ;; esac ;;
     --unsteady)
         shift
-        [ $# -gt 0 ] || die "--unsteady needs the names of tests"
+        [[ $# -gt 0 && " $*" != *" --"* ]] || die "--unsteady needs the names of tests, and must be the last option"
         unsteady=("$@")
         break ;;
     --requirements) requirements=yes ;;
@@ -101,13 +101,15 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
+[[ -z $part || $(usage) = *"                    $part  "* ]] || die "there is no long form \"$part\": ./test.sh --help lists them"
+[ $full = no ] || [ ${#unsteady[@]} = 0 ] || die "--full and --unsteady exclude each other"
 if [ -n "$shard" ] && [[ $want = quick || $full = yes || $requirements = yes || ${#unsteady[@]} != 0 ]]; then
     die "--shard goes only with --all, --containers, --native, --both and --unit"
 fi
 case $want in unit | quick)
     [ $all = no ] || die "--all and --$want exclude each other"
     [ $full = no ] || die "--full and --$want exclude each other"
-    [ $requirements = no ] || [ "$want" = unit ] || die "--requirements and --$want exclude each other"
+    [ $requirements = no ] || die "--requirements and --$want exclude each other"
     [ $only_servers = no ] || die "--$want uses no servers"
     [ ${#unsteady[@]} = 0 ] || die "--unsteady and --$want exclude each other" ;;
 esac
@@ -132,14 +134,14 @@ docker_answers() {
 has_rabbitmq() { [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || [ -x /opt/rabbitmq/sbin/rabbitmq-server ]; }
 has_postgresql() { command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 
-has_node() { node -e 'process.exit(+process.versions.node.split(".")[0] >= 20 ? 0 : 1)' 2>/dev/null && command -v npm >/dev/null; }
+has_node() { node -e 'const [major, minor] = process.versions.node.split("."); process.exit(major * 1000 + +minor >= 20019 ? 0 : 1)' 2>/dev/null && command -v npm >/dev/null; }
 has_chromium() { [ -x "${COORDINATION_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || echo none)}" ]; }
 
 # The page of the monitor is built by Node and tested in a browser.
 install_node() {
     has_node && return 0
     install_packages "install Node.js 20.19 or later with npm: https://nodejs.org" nodejs npm
-    has_node || die "Node.js $(node --version 2>/dev/null || true) is too old to build the monitor's page: install 20 or later, https://nodejs.org"
+    has_node || die "Node.js $(node --version 2>/dev/null || true) is too old to build the monitor's page: install 20.19 or later, https://nodejs.org"
 }
 
 install_browser() {
@@ -300,7 +302,7 @@ install_pika
 build
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi
 code=0
-if [ $full = no ] || [ -z "$part" ]; then
+if [ $all = yes ] || [ -z "$part" ]; then
     # shellcheck disable=SC2086
     "$run" ordinary "$first" $second ${shard:+--shard "$shard"} || code=$?
     # The runner could not begin, and has said why.

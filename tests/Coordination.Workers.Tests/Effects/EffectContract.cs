@@ -319,6 +319,7 @@ public abstract partial class EffectContract : IAsyncLifetime
     [Theory, Trait("req", "WAL-05")]
     [InlineData(true, 1)]
     [InlineData(false, 2)]
+    [Trait("tier", "smoke")]
     public async Task A_probed_effect_without_an_end_is_asked_about_before_it_is_done_again(bool happened, int calls)
     {
         var node = await NodeAsync("a");
