@@ -193,6 +193,6 @@ elif [[ $1 == --step && $# -le 3 ]] && declare -F "step_${2-}" >/dev/null; then
   identify_release "${3:-HEAD}"
   "step_$2"
 else
-  usage >&2
+  echo "release.sh: cannot run \"$*\". Give no argument, or --step and one of: ${steps[*]}. See --help." >&2
   exit 64
 fi
