@@ -27,7 +27,10 @@ internal sealed class JournalStore(IUnitOfWorkFactory units, ClaimOwner owner)
     private static JournalInsert Insert(SqlDialect sql, string claimIs, string andIf)
     {
         var table = sql.Table("step_claim");
-        var held = Failpoint.IsBroken(PlantedBugs.NoFence) ? "id = @claim" : $"id = @claim AND epoch = @epoch AND owner = @worker{claimIs}";
+        var held = $"id = @claim AND epoch = @epoch AND owner = @worker{claimIs}";
+#if PLANTED_BUGS
+        held = Failpoint.IsBroken(PlantedBugs.NoFence) ? "id = @claim" : held;
+#endif
         return new JournalInsert(
             sql,
             $"(SELECT id FROM {table} WHERE {held} {sql.ForShare})",

@@ -74,10 +74,15 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
                 return;
             }
 
+#if PLANTED_BUGS
             if (Failpoint.IsBroken(PlantedBugs.AckBeforeCommit) && arrival is Delivery delivery)
             {
-                await AcknowledgeTooEarlyAsync(delivery).ConfigureAwait(false);
+                await delivery.Complete().ConfigureAwait(false);
+                // Wait, so that the acknowledgement reaches the broker and a kill catches several messages in this state.
+                await Task.Delay(TimeSpan.FromMilliseconds(250)).ConfigureAwait(false);
+                Failpoint.Hit(Failpoints.BeforeCommit);
             }
+#endif
 
             await work.CommitAsync(context.CancellationToken).ConfigureAwait(false);
             Failpoint.Hit(Failpoints.Committed);
@@ -122,14 +127,6 @@ internal sealed class UnitOfWorkFilter(IUnitOfWorkFactory units, IServiceProvide
     {
         metrics.Duplicate(arrival.Endpoint);
         await context.NotifyConsumed(TimeSpan.Zero, "duplicate").ConfigureAwait(false);
-    }
-
-    private static async Task AcknowledgeTooEarlyAsync(Delivery delivery)
-    {
-        await delivery.Complete().ConfigureAwait(false);
-        // Wait, so that the acknowledgement reaches the broker and a kill catches several messages in this state.
-        await Task.Delay(TimeSpan.FromMilliseconds(250)).ConfigureAwait(false);
-        Failpoint.Hit(Failpoints.BeforeCommit);
     }
 
     public void Probe(ProbeContext context) => context.CreateFilterScope("coordinationUnitOfWork");

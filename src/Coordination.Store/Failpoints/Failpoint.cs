@@ -6,7 +6,7 @@ namespace Coordination.Persistence;
 
 /// <summary>
 /// Lets the fault suite kill, freeze or disconnect this process at an exact point in the code. A disabled failpoint costs one check of a
-/// constant. <see cref="FailpointPlan"/> describes how failpoints are enabled, which is impossible in production.
+/// constant. <see cref="FailpointPlan"/> describes how failpoints are enabled, which the environment Production refuses.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Failpoint
@@ -35,7 +35,7 @@ public static class Failpoint
         }
     }
 
-    /// <summary>Checks whether one of the <see cref="PlantedBugs"/> is enabled in this process.</summary>
+    /// <summary>Checks whether one of the <see cref="PlantedBugs"/> is enabled in this process. Always false in the packages.</summary>
     public static bool IsBroken(string bug) => Bug is not null && string.Equals(Bug, bug, StringComparison.Ordinal);
 
     /// <summary>Registers the action that closes this process's connections when a fault requires it.</summary>

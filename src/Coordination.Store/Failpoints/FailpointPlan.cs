@@ -11,7 +11,7 @@ internal sealed record FailpointPlan
     public const string PointsVariable = "COORD_FAILPOINT";
     public const string SwitchVariable = "COORD_FAILPOINTS_ENABLED";
 
-    /// <summary>One of <see cref="PlantedBugs"/>.</summary>
+    /// <summary>Names one of <see cref="PlantedBugs"/>. Only the fault suite's build reads it.</summary>
     public const string BugVariable = "COORD_PLANTED_BUG";
 
     public required IReadOnlyList<PlannedFault> Faults { get; init; }
@@ -64,10 +64,14 @@ internal sealed record FailpointPlan
             faults.Add(new PlannedFault(parts[0], count, action.Kind, action.Pause));
         }
 
+#if PLANTED_BUGS
         var bug = variable(BugVariable) is { Length: > 0 } name ? name : null;
         return bug is null || PlantedBugs.All.Contains(bug)
             ? new FailpointPlan { Faults = faults, Bug = bug }
             : Refused($"{BugVariable} is '{bug}'; expected one of {string.Join(", ", PlantedBugs.All)}.");
+#else
+        return new FailpointPlan { Faults = faults };
+#endif
     }
 
     private static FailpointPlan Refused(string why) => new() { Faults = [], Refusal = why };

@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace Coordination.Persistence;
 
 /// <summary>
-/// Deliberate bugs that <see cref="FailpointPlan"/> can enable, to prove that the fault suite detects them. Each is a single condition next to the correct code.
+/// The names of deliberate bugs, which prove that the fault suite detects them. Their code is compiled only into that suite's build, never into a package.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlantedBugs

@@ -129,10 +129,12 @@ internal sealed class EffectCalls(
     {
         var intent = planned.Intent;
         Failpoint.Hit(settings.Command.Compensating ? Failpoints.UndoIntended : Failpoints.EffectIntended);
+#if PLANTED_BUGS
         if (Failpoint.IsBroken(PlantedBugs.OutcomeBeforeCall))
         {
             await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Succeeded));
         }
+#endif
 
         journal.ThrowIfLost();
         var started = settings.Time.GetTimestamp();

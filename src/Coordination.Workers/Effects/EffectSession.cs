@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Contracts;
-using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
@@ -334,6 +333,9 @@ internal sealed partial class EffectSession
 
     // A compensation's effects have different keys than the step's own.
     private string StepOfKeys =>
-        (settings.Command.Compensating ? settings.Command.StepId + "~undo" : settings.Command.StepId)
-        + (Failpoint.IsBroken(PlantedBugs.KeyWithAttempt) ? $"#{settings.Command.Attempt}" : "");
+        settings.Command.StepId
+#if PLANTED_BUGS
+        + (Persistence.Failpoint.IsBroken(Persistence.PlantedBugs.KeyWithAttempt) ? $"#{settings.Command.Attempt}" : "")
+#endif
+        + (settings.Command.Compensating ? "~undo" : "");
 }

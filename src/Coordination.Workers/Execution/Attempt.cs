@@ -1,5 +1,3 @@
-using Coordination.Persistence;
-
 namespace Coordination.Workers;
 
 /// <summary>A claim that this process is executing, with the timers and the token that can cancel it.</summary>
@@ -59,8 +57,10 @@ internal sealed class Attempt : IDisposable
         {
             lock (gate)
             {
-                return !Failpoint.IsBroken(PlantedBugs.NoFence)
-                    && !answered
+                return !answered
+#if PLANTED_BUGS
+                    && !Persistence.Failpoint.IsBroken(Persistence.PlantedBugs.NoFence)
+#endif
                     && (cause == StopCause.LeaseLost || time.GetElapsedTime(renewedAt) >= trusted);
             }
         }
@@ -128,8 +128,10 @@ internal sealed class Attempt : IDisposable
         {
             if (
                 ended
+#if PLANTED_BUGS
+                || (why == StopCause.LeaseLost && Persistence.Failpoint.IsBroken(Persistence.PlantedBugs.NoFence))
+#endif
                 || (cause != StopCause.None && why != StopCause.LeaseLost)
-                || (why == StopCause.LeaseLost && Failpoint.IsBroken(PlantedBugs.NoFence))
             )
             {
                 return;

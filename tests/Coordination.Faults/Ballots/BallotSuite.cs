@@ -14,6 +14,7 @@ public sealed class BallotSuite(BallotSettings settings, Action<string> tell)
 
     public async Task<BallotReport> RunAsync(CancellationToken ct)
     {
+        var planted = settings.Bug is null ? null : await PlantedBuild.BuildAsync(ct);
         var started = TimeProvider.System.GetUtcNow();
         var folder = Directory.CreateDirectory(
             Path.Combine(
@@ -27,7 +28,7 @@ public sealed class BallotSuite(BallotSettings settings, Action<string> tell)
             settings.Earlier is null ? World.WithUndisturbedBrokerAsync(ct) : World.StartAsync(brokerNodes: 1, ct)
         );
         var upgrade = new Upgrade(settings.Earlier, tell);
-        await using var fleet = new BallotFleet(world, settings, logs, upgrade.ProgramOf);
+        await using var fleet = new BallotFleet(world, settings, logs, node => upgrade.ProgramOf(node) ?? planted);
         await fleet.MigrateAsync(ct);
         await using var electorate = await Electorate.GatherAsync(world.Broker.Address, ct);
         await fleet.StartAsync(ct);

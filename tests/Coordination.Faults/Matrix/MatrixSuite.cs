@@ -17,6 +17,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
 
     public async Task<MatrixReport> RunAsync(CancellationToken ct)
     {
+        var planted = settings.Bug is null ? null : await PlantedBuild.BuildAsync(ct);
         var started = TimeProvider.System.GetUtcNow();
         var folder = Directory.CreateDirectory(
             Path.Combine(
@@ -32,7 +33,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         var database = await world.NewOutsideDatabaseAsync(ct);
         await using var sink = NpgsqlDataSource.Create(database);
         var upgrade = new Upgrade(settings.Earlier, tell);
-        await using var fleet = new MatrixFleet(world, settings, database, logs, upgrade.ProgramOf);
+        await using var fleet = new MatrixFleet(world, settings, database, logs, node => upgrade.ProgramOf(node) ?? planted);
         await fleet.MigrateAsync(ct);
         await world.WatchAsync(ct);
         await fleet.StartAsync(ct);

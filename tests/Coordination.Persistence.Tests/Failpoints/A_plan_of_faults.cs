@@ -53,12 +53,9 @@ public sealed class A_plan_of_faults
         Read(points).Refusal.ShouldNotBeNull().ShouldContain($"'{points}'");
 
     [Fact]
-    public void Names_a_planted_bug()
+    public void Cannot_enable_a_planted_bug_outside_the_fault_suite_s_build()
     {
-        Read(points: "", bug: PlantedBugs.NoFence).Bug.ShouldBe(PlantedBugs.NoFence);
-        Read(points: "", bug: PlantedBugs.NoFence, enabled: null).Bug.ShouldBeNull();
-        Read(points: "", bug: PlantedBugs.NoFence, environment: "Production").Bug.ShouldBeNull();
-        Read(points: "", bug: "no-such-bug").Refusal.ShouldNotBeNull().ShouldContain("'no-such-bug'");
+        Read(points: "", bug: PlantedBugs.NoFence, environment: "prod").Bug.ShouldBeNull();
         Failpoint.IsBroken(PlantedBugs.NoFence).ShouldBeFalse();
     }
 
