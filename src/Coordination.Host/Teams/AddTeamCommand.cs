@@ -91,7 +91,7 @@ internal sealed class AddTeamCommand
         // At no point does the broker allow more than the stored team, and after a failure the same command continues.
         await broker.WithdrawAsync(change, cancellationToken);
         await TeamChecks.ExplainAsync(
-            office.Teams.RunAsync(TeamRole.Put(team, target.Database, secrets.ForRole(invocation)), cancellationToken)
+            office.Teams.ApplyAsync(TeamRole.Put(team, target.Database, secrets.ForRole(invocation)), cancellationToken)
         );
         if (change.Shrinks || (before is null && role.Exists))
             await office.Teams.EndSessionsAsync(team.Login, everywhere: false, cancellationToken);
@@ -172,7 +172,7 @@ internal sealed class AddTeamCommand
     {
         TeamChecks.RequireValid(team, []);
         var secrets = TeamSecrets.FromFiles(invocation) ?? TeamSecrets.Generate(invocation);
-        var database = TeamRole.Put(team, target.Database, secrets.ForRole(invocation), onlyIfNew: secrets.AreGenerated);
+        var database = TeamRole.Put(team, target.Database, secrets.ForRole(invocation), onlyIfNew: secrets.AreGenerated).AsOneTransaction();
         using var broker = new PrintedBroker(target.VirtualHost, team.Login);
         broker.GrantUnseen(team, secrets.Broker!, onlyIfNew: secrets.AreGenerated);
         var output = invocation.Output;

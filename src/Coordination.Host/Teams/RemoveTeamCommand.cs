@@ -56,7 +56,7 @@ internal static class RemoveTeamCommand
         await office.Teams.EndSessionsAsync(team.Login, everywhere: dropsRole, cancellationToken);
         var open = await office.Teams.OpenWorkAsync(team.Login, team.Types, cancellationToken);
         await broker.RemoveAsync(team, cancellationToken);
-        await office.Teams.RunAsync(TeamRole.Remove(team, target.Database, role), cancellationToken);
+        await office.Teams.ApplyAsync(TeamRole.Remove(team, target.Database, role), cancellationToken);
         await office.TellAsync("team.remove", team.Name, null, $"{open} steps open", cancellationToken);
 
         Report(invocation.Output, team, open, await office.Teams.RoleAsync(team.Login, cancellationToken), broker);

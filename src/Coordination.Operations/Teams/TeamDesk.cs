@@ -96,6 +96,19 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
     public Task RunAsync(IReadOnlyList<string> statements, Func<Task> beforeCommit, CancellationToken cancellationToken) =>
         RetryAsync(statements, _ => beforeCommit(), cancellationToken);
 
+    /// <summary>Runs the script on two connections: one excludes other team commands while the other changes one table after another.</summary>
+    public Task ApplyAsync(TeamScript script, CancellationToken cancellationToken) =>
+        RetryAsync(
+            script.Begin,
+            async connection =>
+            {
+                foreach (var step in script.Tables.Prepend(script.Prepare))
+                    await OnceAsync([TeamRole.LockTimeout, .. step], _ => Task.CompletedTask, cancellationToken);
+                await ExecuteAsync(connection, script.End, cancellationToken);
+            },
+            cancellationToken
+        );
+
     private static bool IsBlocked(PostgresException error) =>
         error.SqlState is PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable;
 
@@ -119,13 +132,22 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        foreach (var statement in statements)
-        {
-            await using var command = new NpgsqlCommand(statement, connection, transaction);
-            await command.ExecuteNonQueryAsync(cancellationToken);
-        }
+        await ExecuteAsync(connection, statements, cancellationToken);
         await then(connection);
         await transaction.CommitAsync(cancellationToken);
+    }
+
+    private static async Task ExecuteAsync(
+        NpgsqlConnection connection,
+        IReadOnlyList<string> statements,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var statement in statements)
+        {
+            await using var command = new NpgsqlCommand(statement, connection);
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        }
     }
 
     [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,39}$", RegexOptions.None, 1000)]

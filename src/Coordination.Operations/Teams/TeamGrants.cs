@@ -6,16 +6,33 @@ internal static class TeamGrants
     /// <summary>Every team has this policy. Its comment holds the revision of the team's rights, and goes when any release drops the policy.</summary>
     public static string MarkerOf(string login) => $"{login} SELECT";
 
-    public static IEnumerable<string> Grant(Team team) => [.. Rights(team), Mark(team)];
-
     public static IEnumerable<string> Rights(Team team) =>
         TableRights.All.Where(right => right.AppliesTo(team)).SelectMany(right => Grant(right, team, $"\"{team.Login}\""));
 
     public static string Mark(Team team) =>
         $"COMMENT ON POLICY \"{MarkerOf(team.Login)}\" ON coordination.outbox IS '{TableRights.Revision}'";
 
-    public static IEnumerable<string> Revoke(string login) =>
-        [DropPolicies(login, "TRUE"), $"REVOKE ALL ON ALL TABLES IN SCHEMA coordination FROM \"{login}\""];
+    /// <summary>Removes the role's rights in transactions that each lock one table at most. The privileges go first, because the policies restrict them.</summary>
+    public static IEnumerable<string[]> Revoke(string login)
+    {
+        yield return [$"REVOKE ALL ON ALL TABLES IN SCHEMA coordination FROM \"{login}\""];
+        foreach (var right in TableRights.All.Where(right => right.Sees is not null))
+            yield return [DropPolicies(login, $"tablename = '{right.Table}'")];
+        yield return [DropPolicies(login, "TRUE")];
+    }
+
+    /// <summary>Removes the rights that the role was given by hand on other relations of the schema, such as partitions.</summary>
+    public static IEnumerable<string> RevokeUnlisted(string login)
+    {
+        var listed = string.Join(", ", TableRights.All.Select(right => $"'{right.Table}'"));
+        yield return DropPolicies(login, $"tablename NOT IN ({listed})");
+        yield return $"""
+            DO $$ BEGIN
+                EXECUTE (SELECT format('REVOKE ALL ON %s FROM "{login}"', string_agg(oid::regclass::text, ', ')) FROM pg_class
+                    WHERE relnamespace = 'coordination'::regnamespace AND relkind IN ('r', 'p', 'v', 'm', 'f') AND relname NOT IN ({listed}));
+            END $$
+            """;
+    }
 
     /// <summary>
     /// Replaces the team's rights in transactions that each lock one table at most. A transaction that locked several would deadlock with running work, which

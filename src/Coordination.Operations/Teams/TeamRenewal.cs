@@ -58,7 +58,7 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
     private async Task RenewAsync(Team team, CancellationToken cancellationToken)
     {
         // Changing a policy locks its table, and everything else waits behind a statement that waits for that lock.
-        string[] begin = ["SET LOCAL lock_timeout = '2s'", "LOCK TABLE coordination.team IN SHARE ROW EXCLUSIVE MODE", Unchanged(team)];
+        string[] begin = ["SET LOCAL lock_timeout = '2s'", TeamRole.LockTeams, Unchanged(team)];
         foreach (var statements in TeamGrants.Renew(team))
             await RunAsync([.. begin, .. statements]);
         // Earlier policies let a team claim any step, and such a claim would still open that step. This can take long, so it holds no table lock.

@@ -6,20 +6,22 @@ internal static class TeamRole
     /// <summary>A statement that waits for a table lock blocks every statement queued behind it.</summary>
     public const string LockTimeout = "SET LOCAL lock_timeout = '5s'";
 
+    /// <summary>Serializes team commands. Running work only reads this table, which the lock allows.</summary>
+    public const string LockTeams = "LOCK TABLE coordination.team IN SHARE ROW EXCLUSIVE MODE";
+
     /// <summary>Creates the role or changes its privileges. The statements repeat the command's checks, because they may be printed and run later.</summary>
     /// <param name="team">The team as it shall be.</param>
     /// <param name="database">The database that the role may connect to.</param>
     /// <param name="password">Null keeps the current password.</param>
     /// <param name="onlyIfNew">An existing team keeps its password.</param>
-    public static IReadOnlyList<string> Put(Team team, string database, RolePassword? password, bool onlyIfNew = false)
+    public static TeamScript Put(Team team, string database, RolePassword? password, bool onlyIfNew = false)
     {
         var role = Quoted(team.Login);
         var (agents, voters, locks) = (string.Join(',', team.Agents), string.Join(',', team.Voters), string.Join(',', team.Locks));
-        return
+        string[] begin =
         [
             LockTimeout,
-            // Serializes concurrent team commands.
-            "LOCK TABLE coordination.team IN SHARE ROW EXCLUSIVE MODE",
+            LockTeams,
             $"""
                 DO $$ DECLARE other record; BEGIN
                     FOR other IN SELECT name FROM coordination.team WHERE name <> '{team.Name}'
@@ -28,18 +30,26 @@ internal static class TeamRole
                     END LOOP;
                 END $$
                 """,
+        ];
+        string[] prepare =
+        [
             CreateOrAdopt(team, password, onlyIfNew),
             EndSessions(team.Login, everywhere: false, TeamChange.ShrinksTo(team)),
+        ];
+        // A new role can use its table privileges only when this part has committed.
+        string[] end =
+        [
             $"""
                 INSERT INTO coordination.team (name, tenant, agents, voters, for_people, locks, changed_at)
                 VALUES ('{team.Name}', '{team.Tenant}', '{agents}', '{voters}', {team.ForPeople}, '{locks}', clock_timestamp())
                 ON CONFLICT (name) DO UPDATE SET tenant = excluded.tenant, agents = excluded.agents, voters = excluded.voters,
                     for_people = excluded.for_people, locks = excluded.locks, changed_at = excluded.changed_at
                 """,
+            .. TeamGrants.RevokeUnlisted(team.Login),
             .. Revoke(team.Login, database),
             $"GRANT CONNECT ON DATABASE {Quoted(database)} TO {role}",
             $"GRANT USAGE ON SCHEMA coordination TO {role}",
-            .. TeamGrants.Grant(team),
+            TeamGrants.Mark(team),
                 // A GRANT by a user who may not grant only raises a warning.
                 $"""
                 DO $$ BEGIN
@@ -49,23 +59,22 @@ internal static class TeamRole
                 END $$
                 """,
         ];
+        return new TeamScript(begin, prepare, [.. TeamGrants.Renew(team)], end);
     }
 
     /// <summary>Removes the team. Its role stays if another database uses it, or if it still owns objects or holds other privileges.</summary>
-    public static IReadOnlyList<string> Remove(Team team, string database, RoleState role)
+    public static TeamScript Remove(Team team, string database, RoleState role)
     {
         var delete = $"DELETE FROM coordination.team WHERE name = '{team.Name}'";
         if (!role.Exists)
-            return [LockTimeout, delete];
+            return new TeamScript([LockTimeout, LockTeams], [], [], [delete]);
         var drop = $"DO $$ BEGIN DROP ROLE {Quoted(team.Login)}; EXCEPTION WHEN dependent_objects_still_exist THEN NULL; END $$";
-        return
-        [
-            LockTimeout,
-            EndSessions(team.Login, everywhere: !role.IsShared),
-            delete,
-            .. Revoke(team.Login, database),
-            .. role.IsShared ? (string[])[] : [drop],
-        ];
+        return new TeamScript(
+            [LockTimeout, LockTeams],
+            [EndSessions(team.Login, everywhere: !role.IsShared)],
+            [.. TeamGrants.Revoke(team.Login)],
+            [delete, .. Revoke(team.Login, database), .. role.IsShared ? (string[])[] : [drop]]
+        );
     }
 
     /// <summary>Refuses new sessions. It ends the open ones first, because one of them could hold a lock on the role itself.</summary>
@@ -130,11 +139,7 @@ internal static class TeamRole
     }
 
     private static IEnumerable<string> Revoke(string login, string database) =>
-        [
-            .. TeamGrants.Revoke(login),
-            $"REVOKE ALL ON SCHEMA coordination FROM {Quoted(login)}",
-            $"REVOKE ALL ON DATABASE {Quoted(database)} FROM {Quoted(login)}",
-        ];
+        [$"REVOKE ALL ON SCHEMA coordination FROM {Quoted(login)}", $"REVOKE ALL ON DATABASE {Quoted(database)} FROM {Quoted(login)}"];
 
     private static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }
