@@ -280,7 +280,7 @@ public sealed class Street : IAsyncLifetime
     }
 
     /// <summary>Makes an effect; blue's waits for its gate first.</summary>
-    private sealed class Worker(Street street) : ICompensatingAgent<Parcel, Parcel>
+    private sealed class Worker(Street street, IServiceProvider services) : ICompensatingAgent<Parcel, Parcel>
     {
         private static readonly EffectTool Pay = new("pay", EffectClass.Keyed);
 
@@ -288,6 +288,22 @@ public sealed class Street : IAsyncLifetime
         {
             if (input.Note == "listen")
                 return await new Listener().ExecuteAsync(input, context, cancellationToken);
+            if (input.Note == "delegate")
+                return await context.CallAsync<Parcel>(
+                    "child",
+                    "blue-work",
+                    input with
+                    {
+                        Note = "tell",
+                    },
+                    cancellationToken: cancellationToken
+                );
+            if (input.Note is "tell" or "flood")
+            {
+                var text = input.Note == "tell" ? "end" : new string('x', 70_000);
+                await services.GetRequiredService<RunClient>().SendAsync(context.RootRunId, "chat", text, null, cancellationToken);
+                return input;
+            }
             if (input.Note == "ask")
                 context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")

@@ -162,6 +162,43 @@ public sealed class When_messages_are_sent_to_the_run_of_a_team(Street street) :
         await street.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
     }
 
+    [Theory]
+    [InlineData("blue-work", "tell")]
+    [InlineData("red-work", "delegate")]
+    public async Task A_step_of_another_team_may_send_to_its_root_run(string agentType, string note)
+    {
+        var plan = Plan.Named("chat")
+            .Step("send", agentType, new Street.Parcel(0, note))
+            .Step("listen", "red-work", new Street.Parcel(0, "listen"), after: ["send"]);
+
+        var run = await street.Shop.SubmitAsync(plan, null, Cancel);
+
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("completed");
+    }
+
+    [Fact]
+    public async Task A_team_may_not_send_before_its_step_is_dispatched()
+    {
+        var plan = Plan.Named("chat")
+            .Step("listen", "red-work", new Street.Parcel(0, "listen"))
+            .Step("later", "blue-work", new Street.Parcel(0), after: ["listen"]);
+        var run = await street.Shop.SubmitAsync(plan, null, Cancel);
+        await WaitsAsync(run);
+        await using var blue = NpgsqlDataSource.Create(street.Logins["blue"].Database);
+
+        (await blue.ReadAsync($"SELECT outcome FROM coordination.message_send('{run}', '1', 'chat', '1')")).ShouldBe(["unknown-run"]);
+        await street.Shop.CancelAsync(run, "ana", cancellationToken: Cancel);
+    }
+
+    [Fact]
+    public async Task A_refusal_is_the_detail_of_the_step_that_sent()
+    {
+        var run = await street.Shop.SubmitAsync(Plan.Named("chat").Step("send", "red-work", new Street.Parcel(0, "flood")), null, Cancel);
+
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe("failed");
+        (await TypeAsync("show", $"{run}")).All.ShouldContain("The payload has");
+    }
+
     private Task<Guid> ListenAsync(Guid? id = null) =>
         street.Shop.SubmitAsync(
             Plan.Named("chat").Step("listen", "red-work", new Street.Parcel(0, "listen")),

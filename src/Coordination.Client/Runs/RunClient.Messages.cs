@@ -6,7 +6,8 @@ public sealed partial class RunClient
 
     /// <summary>
     /// Sends a message to a run. It is stored until one of the run's steps receives it, and wakes a step that waits for it. The run may have been submitted only a moment
-    /// ago. A team's login may send to the runs that it submitted and their child runs; a team for people to all runs of its tenant.
+    /// ago. A team's login may send to the runs that it submitted and their child runs, and to a run that has dispatched a step to it and the runs above
+    /// that one. A team for people may send to all runs of its tenant.
     /// </summary>
     /// <param name="runId">The run. Its parent and its child runs do not see the message.</param>
     /// <param name="name">The name under which agents receive it: 1 to 64 characters from a-z, 0-9, '-' and '_'.</param>

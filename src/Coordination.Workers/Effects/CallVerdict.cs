@@ -63,6 +63,7 @@ internal static class CallErrors
             ),
             // The failure describes a nested effect, and says nothing about what else this call did.
             EffectFailure nested => new(false, nested.Retryable, nested.Code, nested.Detail, nested.RetryAfter),
+            RunMessageException refusal => new(false, false, ReasonCode.NonRetryable, Text.Bounded(refusal.Message, 500)),
             AggregateException { InnerExceptions.Count: > 0 } several => Together([
                 .. SdkErrors.Each(several).Select(one => Read(one, retryAfter, status, isKeyed)),
             ]),
