@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
@@ -8,33 +7,36 @@ namespace Coordination.Contracts;
 /// <summary>
 /// One form for all spellings of the same JSON: members sorted by name, no white space, text in Unicode NFC, numbers without exponent, leading plus or
 /// trailing zeros (<c>1e2</c>, <c>100.0</c> and <c>100</c> are the same). Hashes of arguments and scopes are made from it.
+/// Normalization follows Unicode 14.0 in every process, with or without ICU.
 /// </summary>
 public static class CanonicalJson
 {
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>The value in that form, in UTF-8.</summary>
-    public static byte[] Of(JsonElement value)
+    public static byte[] Of(JsonElement value) => WithText(value, Nfc.Of);
+
+    internal static byte[] WithText(JsonElement value, Func<string, string> normalize)
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, Compact))
         {
-            Write(writer, value);
+            Write(writer, value, normalize);
         }
 
         return buffer.ToArray();
     }
 
-    private static void Write(Utf8JsonWriter writer, JsonElement value)
+    private static void Write(Utf8JsonWriter writer, JsonElement value, Func<string, string> normalize)
     {
         switch (value.ValueKind)
         {
             case JsonValueKind.Object:
                 writer.WriteStartObject();
-                foreach (var member in value.EnumerateObject().OrderBy(m => Normal(m.Name), StringComparer.Ordinal))
+                foreach (var member in value.EnumerateObject().OrderBy(m => normalize(m.Name), StringComparer.Ordinal))
                 {
-                    writer.WritePropertyName(Normal(member.Name));
-                    Write(writer, member.Value);
+                    writer.WritePropertyName(normalize(member.Name));
+                    Write(writer, member.Value, normalize);
                 }
 
                 writer.WriteEndObject();
@@ -43,13 +45,13 @@ public static class CanonicalJson
                 writer.WriteStartArray();
                 foreach (var item in value.EnumerateArray())
                 {
-                    Write(writer, item);
+                    Write(writer, item, normalize);
                 }
 
                 writer.WriteEndArray();
                 break;
             case JsonValueKind.String:
-                writer.WriteStringValue(Normal(value.GetString()!));
+                writer.WriteStringValue(normalize(value.GetString()!));
                 break;
             case JsonValueKind.Number:
                 writer.WriteRawValue(Number(value.GetRawText()), skipInputValidation: true);
@@ -61,26 +63,6 @@ public static class CanonicalJson
                 value.WriteTo(writer);
                 break;
         }
-    }
-
-    // A lone surrogate has no normal form; the JSON writer replaces it.
-    private static string Normal(string text) => IsUnicode(text) ? text.Normalize(NormalizationForm.FormC) : text;
-
-    private static bool IsUnicode(string text)
-    {
-        for (var i = 0; i < text.Length; i++)
-        {
-            if (char.IsHighSurrogate(text[i]) && i + 1 < text.Length && char.IsLowSurrogate(text[i + 1]))
-            {
-                i++;
-            }
-            else if (char.IsSurrogate(text[i]))
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 
     /// <summary>Digits and a decimal point only, exactly: no detour over binary floating point, which would make two amounts meet.</summary>

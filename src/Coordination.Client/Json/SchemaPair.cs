@@ -7,19 +7,22 @@ using Coordination.Contracts;
 namespace Coordination.Client;
 
 /// <summary>The input and output schemas of a contract, without the annotations that only document them. Pure.</summary>
-internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
+internal sealed class SchemaPair(JsonElement? input, JsonElement? output, bool isVerbatim = false)
 {
     private static readonly string[] Annotations = ["description", "title", "examples", "$comment", "$schema"];
     private static readonly string[] Sets = ["required", "enum", "type"];
     private static readonly string[] Data = ["const", "default"];
     private static readonly string[] SchemasByName = ["properties", "patternProperties", "$defs", "definitions", "dependentSchemas"];
 
-    private readonly JsonElement input = Normal(input);
-    private readonly JsonElement output = Normal(output);
-
     /// <summary>Identifies the pair. Annotations and the order of members and sets do not affect it.</summary>
-    public string Hash =>
-        Convert.ToHexStringLower(SHA256.HashData([.. CanonicalJson.Of(input), (byte)' ', .. CanonicalJson.Of(output)]))[..16];
+    public string Hash => Convert.ToHexStringLower(SHA256.HashData([.. Canonical(Input), (byte)' ', .. Canonical(Output)]))[..16];
+
+    /// <summary>The hash in the last of the <see cref="CanonicalForms"/>.</summary>
+    public string VerbatimHash => new SchemaPair(input, output, isVerbatim: true).Hash;
+
+    private JsonElement Input => Normal(input);
+
+    private JsonElement Output => Normal(output);
 
     public static SchemaPair Parse(string? input, string? output) => new(Read(input), Read(output));
 
@@ -29,14 +32,15 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
     /// <summary>Describes each change since an earlier pair.</summary>
     public IReadOnlyList<string> ChangesSince(SchemaPair earlier) =>
         [
-            .. SchemaChanges.Between(earlier.input, input, "field").Select(change => $"input: {change}"),
-            .. SchemaChanges.Between(earlier.output, output, "field").Select(change => $"output: {change}"),
+            .. SchemaChanges.Between(earlier.Input, Input, "field").Select(change => $"input: {change}"),
+            .. SchemaChanges.Between(earlier.Output, Output, "field").Select(change => $"output: {change}"),
         ];
 
-    private static JsonElement Normal(JsonElement? schema) =>
-        schema is { } known ? JsonSerializer.SerializeToElement(Schema(known)) : default;
+    private byte[] Canonical(JsonElement value) => isVerbatim ? CanonicalForms.Verbatim(value) : CanonicalJson.Of(value);
 
-    private static JsonNode? Schema(JsonElement schema) =>
+    private JsonElement Normal(JsonElement? schema) => schema is { } known ? JsonSerializer.SerializeToElement(Schema(known)) : default;
+
+    private JsonNode? Schema(JsonElement schema) =>
         schema.ValueKind switch
         {
             JsonValueKind.Array => new JsonArray([.. schema.EnumerateArray().Select(Schema)]),
@@ -44,7 +48,7 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
             _ => Copy(schema),
         };
 
-    private static JsonNode? Keyword(string keyword, JsonElement value) =>
+    private JsonNode? Keyword(string keyword, JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.Array when Sets.Contains(keyword) => Set(value) is var set && keyword == "type" && set.Count == 1
@@ -62,11 +66,11 @@ internal sealed class SchemaPair(JsonElement? input, JsonElement? output)
             _ => Annotations.Contains(member.Name),
         };
 
-    private static List<JsonNode?> Set(JsonElement values) =>
+    private List<JsonNode?> Set(JsonElement values) =>
         [
             .. values
                 .EnumerateArray()
-                .Select(value => Encoding.UTF8.GetString(CanonicalJson.Of(value)))
+                .Select(value => Encoding.UTF8.GetString(Canonical(value)))
                 .Distinct(StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)
                 .Select(json => JsonNode.Parse(json)),

@@ -78,7 +78,10 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
 
         try
         {
-            if (file.At("checksum") is { ValueKind: not JsonValueKind.Undefined } sum && sum.AsString() != ChecksumOf(file.At("run")))
+            if (
+                file.At("checksum") is { ValueKind: not JsonValueKind.Undefined } sum
+                && !CanonicalForms.Hashes(file.At("run")).Contains(sum.AsString() ?? "")
+            )
             {
                 throw new InvalidDataException(
                     "is damaged: its content does not match its checksum. Export the run again. If you edited it on purpose, remove the member \"checksum\"."

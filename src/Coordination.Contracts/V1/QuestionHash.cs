@@ -9,12 +9,14 @@ namespace Coordination.Persistence;
 public static class QuestionHash
 {
     /// <summary>SHA-256 of the canonical JSON of the request without <c>voter</c> and <c>timeoutMs</c>, in hexadecimal digits.</summary>
-    public static string Of(RequestVote request)
+    public static string Of(RequestVote request) => Sha256.Hex(CanonicalJson.Of(Covered(request)));
+
+    internal static JsonElement Covered(RequestVote request)
     {
         var members = JsonNode.Parse(ContractJson.Serialize(request))!.AsObject();
         members.Remove("voter");
         members.Remove("timeoutMs");
         using var asked = JsonDocument.Parse(members.ToJsonString());
-        return Sha256.Hex(CanonicalJson.Of(asked.RootElement));
+        return asked.RootElement.Clone();
     }
 }

@@ -103,7 +103,7 @@ internal sealed class ToolDefinition
     }
 
     /// <summary>
-    /// Keeps text exactly. <see cref="CanonicalJson"/> normalizes it only where the process has ICU, and the command and a worker must get the same hash.
+    /// Keeps text exactly, unlike <see cref="CanonicalJson"/>, because lockfiles store this hash.
     /// </summary>
     private static string Canonical(JsonElement value) =>
         value.ValueKind switch

@@ -121,7 +121,7 @@ public sealed class BallotDriver
         var (work, cause) = (Work(context), Cause(context));
         var ballot = OfTenant(context.Saga, context.Message, cause);
         var opening = ballot.Opening;
-        if (opening.ContentHash == OpeningCheck.HashOf(context.Message))
+        if (OpeningCheck.HashesOf(context.Message).Contains(opening.ContentHash))
             mail.OpenedAgain(work, context.Saga, ballot, cause);
         else
         {

@@ -93,7 +93,7 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
             deviations.Add($"line {next + 1}: is a vote of ballot {other}; this is ballot {ballot.Opening.BallotId}.");
         BallotDecision[] possible =
         [
-            .. RecordedInput.Of(ballot, line).Select(input => BallotRules.Decide(ballot, input.Message, input.Sender, line.At)),
+            .. RecordedInput.Of(ballot, line).Select(input => BallotRules.Take(ballot, input.Message, input.Sender, line.At, line)),
         ];
         return possible.FirstOrDefault(decision => Difference(decision).Count == 0) ?? possible[0];
     }

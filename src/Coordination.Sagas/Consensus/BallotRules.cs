@@ -43,10 +43,20 @@ public static class BallotRules
     /// <param name="message">The message.</param>
     /// <param name="sender">Who sent it, verified.</param>
     /// <param name="now">The database clock.</param>
-    public static BallotDecision Decide(BallotState state, IBallotMessage message, VerifiedSender sender, DateTimeOffset now)
+    public static BallotDecision Decide(BallotState state, IBallotMessage message, VerifiedSender sender, DateTimeOffset now) =>
+        Take(state, message, sender, now, recorded: null);
+
+    /// <summary>Takes a message. An audit passes the line that it replays.</summary>
+    internal static BallotDecision Take(
+        BallotState state,
+        IBallotMessage message,
+        VerifiedSender sender,
+        DateTimeOffset now,
+        BallotRecord? recorded
+    )
     {
         ArgumentNullException.ThrowIfNull(state);
-        var turn = new BallotTurn(state, now);
+        var turn = new BallotTurn(state, now) { ReplaysForgedVote = recorded?.Vote?.Treatment == VoteTreatment.Forged };
         // The timer may be on its way still; the database's clock decides what came in time.
         if (message is not BallotTimerDue && state.EndsAt is { } end && now >= end)
             turn.TimeIsOver();

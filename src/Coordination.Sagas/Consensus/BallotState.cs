@@ -129,6 +129,13 @@ public sealed record BallotState
     /// <summary>The arbiter has been asked and nobody else is any more.</summary>
     public bool WithArbiter { get; init; }
 
+    /// <summary>
+    /// Whether a voter hashed the question verbatim (<see cref="CanonicalForms"/>). Workers like it accept a decision only in that form, and current
+    /// workers accept both.
+    /// </summary>
+    [JsonInclude]
+    internal bool? HasVerbatimVoter { get; init; }
+
     /// <summary>Whose votes are asked for.</summary>
     internal IEnumerable<string> Awaited =>
         (WithArbiter ? [Opening.Arbiter!] : Opening.Seats.Take(Asked)).Select(seat => seat.Elector.Voter);

@@ -68,9 +68,9 @@ internal sealed class BallotStore(SqlDialect sql)
         );
 
     /// <summary>What the effect of an option is done with, as a decision allows it; null where the ballot named nothing.</summary>
-    internal static byte[]? ArgumentsHash(BallotOpening opening, string? option) =>
-        opening.Options.FirstOrDefault(o => o.Name == option)?.Arguments is { } arguments
-            ? SHA256.HashData(CanonicalJson.Of(arguments))
+    internal static byte[]? ArgumentsHash(BallotState ballot, string? option) =>
+        ballot.Opening.Options.FirstOrDefault(o => o.Name == option)?.Arguments is { } arguments
+            ? SHA256.HashData(ballot.HasVerbatimVoter is true ? CanonicalForms.Verbatim(arguments) : CanonicalJson.Of(arguments))
             : null;
 
     private void Append(IUnitOfWork work, Guid ballotId, BallotAction.Append[] lines)
@@ -99,7 +99,7 @@ internal sealed class BallotStore(SqlDialect sql)
                 ("tenant", saga.Tenant, ColumnKind.Text),
                 ("outcome", decision.Outcome, ColumnKind.Text),
                 ("option", decision.Option, ColumnKind.Text),
-                ("arguments", ArgumentsHash(ballot.Opening, decision.Option), ColumnKind.Bytes),
+                ("arguments", ArgumentsHash(ballot, decision.Option), ColumnKind.Bytes),
                 ("tier", ballot.Opening.Policy.Tier.ToString(), ColumnKind.Text),
                 ("by", decision.DecidedBy, ColumnKind.Text),
                 ("at", ballot.DecidedAt, ColumnKind.Time),

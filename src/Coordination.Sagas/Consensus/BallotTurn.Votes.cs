@@ -1,15 +1,21 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 
 namespace Coordination.Sagas.Consensus;
 
 // Taking votes, and counting them.
 internal sealed partial class BallotTurn
 {
+    /// <summary>
+    /// Set when an audit replays a vote that was refused as forged. Releases up to 0.3 accepted only one of a question's two hashes, and did not record
+    /// which.
+    /// </summary>
+    public bool ReplaysForgedVote { get; init; }
+
     public void Voted(CastVote vote, VerifiedSender sender)
     {
-        var (treatment, detail) = Judge(ballot, vote, sender);
+        var hashes = vote.QuestionHash is null ? [] : CanonicalForms.QuestionHashes(BallotQuestion.Of(ballot, vote.Voter, default));
+        var (treatment, detail) = Judge(ballot, vote, sender, ReplaysForgedVote && hashes.Length > 1 ? [] : hashes);
         var flip = Flip(vote, treatment);
         Append(
             BallotRecordKind.Vote,
@@ -30,6 +36,8 @@ internal sealed partial class BallotTurn
             );
             return;
         }
+        if (hashes is [_, var verbatim] && vote.QuestionHash == verbatim)
+            ballot = ballot with { HasVerbatimVoter = true };
         ballot = ballot with { Votes = ballot.Votes.Add(Sealed(vote, ballot.RecordCount)) };
         Count(deadlinePassed: false);
     }
@@ -50,7 +58,12 @@ internal sealed partial class BallotTurn
         };
 
     /// <summary>What a vote is worth to a ballot as it stands, and why when it does not count.</summary>
-    private static (VoteTreatment Treatment, string? Detail) Judge(BallotState ballot, CastVote vote, VerifiedSender sender)
+    private static (VoteTreatment Treatment, string? Detail) Judge(
+        BallotState ballot,
+        CastVote vote,
+        VerifiedSender sender,
+        string[] questionHashes
+    )
     {
         var opening = ballot.Opening;
         var place = opening.Seats.Select((seat, i) => (seat, i)).FirstOrDefault(s => s.seat.Elector.Voter == vote.Voter, (null!, -1)).i;
@@ -74,11 +87,7 @@ internal sealed partial class BallotTurn
                 ballot.WithArbiter ? VoteTreatment.Late : VoteTreatment.NotAsked,
                 ballot.WithArbiter ? "The voters are done; the arbiter decides." : $"'{vote.Voter}' has not been asked."
             );
-        if (
-            vote.QuestionHash is null
-                ? opening.Policy.Signed
-                : vote.QuestionHash != QuestionHash.Of(BallotQuestion.Of(ballot, vote.Voter, default))
-        )
+        if (vote.QuestionHash is null ? opening.Policy.Signed : !questionHashes.Contains(vote.QuestionHash))
             return (
                 VoteTreatment.Forged,
                 vote.QuestionHash is null

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -23,10 +22,11 @@ internal sealed class OpeningCheck
         policies.TryGetValue(message.Policy, out var policy) ? message.Domain ?? policy.Domain ?? policy.Name : null;
 
     /// <summary>Identity of what is opened: equal for the same wish whatever order its members came in.</summary>
-    public static string HashOf(OpenBallot message) =>
-        Convert.ToHexStringLower(
-            SHA256.HashData(CanonicalJson.Of(JsonSerializer.Deserialize<JsonElement>(ContractJson.Serialize(message))))
-        );
+    public static string HashOf(OpenBallot message) => HashesOf(message)[0];
+
+    /// <summary>The hash in each of the <see cref="CanonicalForms"/>.</summary>
+    public static string[] HashesOf(OpenBallot message) =>
+        CanonicalForms.Hashes(JsonSerializer.Deserialize<JsonElement>(ContractJson.Serialize(message)));
 
     /// <summary>The opening; null with every problem when it must not be opened.</summary>
     public (BallotOpening? Opening, IReadOnlyList<Problem> Problems) Check(

@@ -35,7 +35,7 @@ internal sealed class ContractStore(SqlDialect sql)
         if (announced is { Input: null, Output: null })
             return [];
         var pair = new SchemaPair(announced.Input, announced.Output);
-        StatementParameter hash = ("hash", pair.Hash, ColumnKind.Text);
+        StatementParameter hash = ("hash", await HashOfAsync(work, key, pair, cancellationToken), ColumnKind.Text);
         var accepted = await work.QueryAsync(
             Of(
                 key,
@@ -122,6 +122,16 @@ internal sealed class ContractStore(SqlDialect sql)
         work.Execute(
             Of(key, $"UPDATE {schemas} SET accepted_at = {sql.Now} WHERE {OfContract} AND hash = @hash", ("hash", hash, ColumnKind.Text))
         );
+
+    /// <summary>A schema keeps the hash under which an earlier release stored it.</summary>
+    private async ValueTask<string> HashOfAsync(IUnitOfWork work, ContractKey key, SchemaPair pair, CancellationToken cancellationToken)
+    {
+        var (hash, verbatim) = (pair.Hash, pair.VerbatimHash);
+        if (hash == verbatim)
+            return hash;
+        var find = Of(key, $"SELECT hash FROM {schemas} WHERE {OfContract} AND hash = @hash", ("hash", verbatim, ColumnKind.Text));
+        return await work.QueryAsync(find, row => row.GetString(0), cancellationToken) is [var stored] ? stored : hash;
+    }
 
     private string LastAccepted =>
         $"SELECT hash FROM {schemas} WHERE {OfContract} AND accepted_at IS NOT NULL ORDER BY accepted_at DESC, hash LIMIT 1";

@@ -15,7 +15,7 @@ internal sealed partial class RunTurn
         && run.Find(decided.StepId) is { Status: StepStatus.BallotWait } step
         && step.BallotId == decided.BallotId
         // Another sender may have opened a ballot with this id. A decision without an option authorizes nothing, so it needs no hash check.
-        && (decided.Option is null || decided.OpeningHash == step.BallotHash);
+        && (decided.Option is null || decided.OpeningHash == step.BallotHash || IsHashOfBallot(decided.OpeningHash, step));
 
     /// <summary>Compares the outputs once all agents of a step have finished. Equal outputs are accepted, and different ones go to a ballot.</summary>
     private void Compare(string id)
@@ -62,14 +62,37 @@ internal sealed partial class RunTurn
     /// <summary>Resends the ballot request, because it or its decision may be lost. A decided ballot responds by repeating its decision.</summary>
     private void AskForBallotAgain(string id)
     {
-        var (step, answers) = (At(id), AnswersTo(id));
-        var ballot = plan[id].Decision is { } decision
-            ? BeforeTheStep(decision, Input(id).Input!.Value)
-            : BetweenAnswers(id, answers.Length, AnswerComparison.Distinct(answers, plan[id].Agreement!));
-        ballot = OfStep(ballot, id, step.BallotId!.Value);
-        if (OpeningCheck.HashOf(ballot) == step.BallotHash)
+        var step = At(id);
+        if (BallotOf(step) is { } ballot)
             actions.Add(new RunAction.OpenBallot(ballot));
         LookAgain(step, Earlier(context.Now + context.Limits.LookAgain, run.DeadlineAt));
+    }
+
+    private bool IsHashOfBallot(string? hash, StepState step) =>
+        BallotOf(step) is { } ballot && OpeningCheck.HashesOf(ballot).Contains(hash ?? "");
+
+    /// <summary>Rebuilds the request that opened the step's ballot; null if it no longer matches the stored hash.</summary>
+    private OpenBallot? BallotOf(StepState step) =>
+        AsOpened(
+            step,
+            plan[step.Id].Decision is { } decision
+                ? BeforeTheStep(decision, Input(step.Id).Input!.Value)
+                : BetweenAnswers(step.Id, AnswersTo(step.Id).Length, AnswersOnBallot(step.Id))
+        );
+
+    /// <summary>The answers as the ballot numbers them. A host of 0.3 without ICU listed two spellings of one text as two answers.</summary>
+    private IReadOnlyList<JsonElement> AnswersOnBallot(string id)
+    {
+        var answers = AnswersTo(id);
+        var kinds = AnswerComparison.Distinct(answers, plan[id].Agreement!);
+        var verbatim = AnswerComparison.Distinct(answers, plan[id].Agreement!, verbatim: true);
+        return AsOpened(At(id), BetweenAnswers(id, answers.Length, verbatim)) is null ? kinds : verbatim;
+    }
+
+    private OpenBallot? AsOpened(StepState step, OpenBallot ballot)
+    {
+        var message = OfStep(ballot, step.Id, step.BallotId!.Value);
+        return OpeningCheck.HashesOf(message).Contains(step.BallotHash ?? "") ? message : null;
     }
 
     private OpenBallot OfStep(OpenBallot ballot, string id, Guid ballotId) =>
@@ -137,10 +160,7 @@ internal sealed partial class RunTurn
         }
         else
         {
-            var kinds = AnswerComparison.Distinct(
-                DependenciesOf(At(step.Id)).Where(s => s.Status == StepStatus.Done).Select(s => s.Output!.Value),
-                step.Agreement!
-            );
+            var kinds = AnswersOnBallot(step.Id);
             var chosen = decided.Option is null
                 ? -1
                 : Enumerable.Range(0, kinds.Count).FirstOrDefault(i => $"answer-{i + 1}" == decided.Option, -1);

@@ -53,9 +53,12 @@ internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> ans
     public int? Approve(string tool, IDictionary<string, object?>? arguments)
     {
         var json = JsonSerializer.SerializeToElement(arguments?.ToDictionary() ?? [], ChatJson.Options);
-        var call = $"{tool} with {Encoding.UTF8.GetString(CanonicalJson.Of(json))}";
-        var id = ApprovalPrefix + Digest.Of(call + EffectScope.Current?.Key);
+        var calls = Array.ConvertAll(CanonicalForms.Of(json), form => $"{tool} with {Encoding.UTF8.GetString(form)}");
+        var call = answers.ContainsKey(ApprovalId(calls[^1])) ? calls[^1] : calls[0];
+        var id = ApprovalId(call);
         var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
         return Ask<bool>(id, $"May the agent call {call}{(number == 1 ? "" : $" again (call {number})")}?", openFor: null) ? number : null;
     }
+
+    private static string ApprovalId(string call) => ApprovalPrefix + Digest.Of(call + EffectScope.Current?.Key);
 }

@@ -44,7 +44,7 @@ internal static class DecisionGateRules
     )
     {
         var token = intent.Decision!;
-        if (string.Equals(use?.EffectKey, intent.Key, StringComparison.Ordinal))
+        if (use is not null && (use.EffectKey == intent.Key || use.EffectKey == intent.OtherForm?.Key))
         {
             // The same effect is being resumed or retried.
             return new DecisionAdmission(null, Redeems: false);
@@ -62,7 +62,7 @@ internal static class DecisionGateRules
                 ? $"{ballot} decided for '{decision.Option}', not for '{token.Option}': do what was decided, or open another ballot."
             : decision.ArgumentsHash is null
                 ? $"{ballot} was held without arguments: give its options those of the effect (BallotRequest.Option) and open another."
-            : decision.ArgumentsHash != intent.ArgsHash
+            : decision.ArgumentsHash != intent.ArgsHash && decision.ArgumentsHash != intent.OtherForm?.ArgsHash
                 ? $"{ballot} decided for other arguments (hash {decision.ArgumentsHash[..Math.Min(12, decision.ArgumentsHash.Length)]}, {intent.ArgsHash[..12]} now): "
                     + "make the effect with exactly the option's, or open another ballot."
             : string.CompareOrdinal(decision.Tier, intent.Tool.Tier ?? LowestTier) < 0

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
@@ -25,6 +24,15 @@ internal sealed record EffectIntent
 
     /// <summary>Identifies the business effect across runs; null without <see cref="EffectTool.OncePer"/>.</summary>
     public string? Guard { get; init; }
+
+    /// <summary>The effect's identity in both <see cref="CanonicalForms"/> of its arguments; empty if they have only one.</summary>
+    public EffectIdentity[] Forms { get; init; } = [];
+
+    /// <summary>The identity that this intent does not use, but a released process may have used.</summary>
+    public EffectIdentity? OtherForm => Array.Find(Forms, form => form.ArgsHash != ArgsHash);
+
+    /// <summary>The guard in each form. The order is fixed, so that two reservations cannot deadlock.</summary>
+    public IEnumerable<string> Guards => Guard is null ? [] : Forms.Select(form => form.Guard!).Append(Guard).Distinct();
 
     /// <summary>The decision that should allow the effect; null if the agent passed none.</summary>
     public DecisionToken? Decision { get; init; }
@@ -67,22 +75,52 @@ internal sealed record EffectIntent
 
         var json = args is JsonElement element ? element : JsonSerializer.SerializeToElement(args, AgentJson.Options);
         var scope = tool.Scope.Select(path => Member(tool, json, path)).ToArray();
-        var canonical = CanonicalJson.Of(json);
+        var forms = CanonicalForms.Of(json);
+        var canonical = IdentityIn(0);
         return new EffectIntent
         {
             Tool = tool,
-            Args = canonical,
-            ArgsHash = Convert.ToHexStringLower(SHA256.HashData(canonical)),
-            Key = EffectKey.Of(tenant, runId, step, tool.Id, scope),
-            ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value}")),
-            Guard = tool.OncePer is null ? null : EffectKey.Of(tenant, Guid.Empty, "", tool.Id, scope),
+            Args = canonical.Args,
+            ArgsHash = canonical.ArgsHash,
+            Key = canonical.Key,
+            ScopeText = string.Join(", ", tool.Scope.Zip(scope, (path, value) => $"{path}={value[0]}")),
+            Guard = canonical.Guard,
+            Forms = forms.Length == 1 ? [] : [canonical, IdentityIn(^1)],
             Decision = decision,
             IsKept = tool.Class != EffectClass.Pure,
             IsAnnounced = tool.Class != EffectClass.Pure,
         };
+
+        EffectIdentity IdentityIn(Index form)
+        {
+            var values = Array.ConvertAll(scope, value => value[form]);
+            return new EffectIdentity(
+                EffectKey.Of(tenant, runId, step, tool.Id, values),
+                forms[form],
+                Convert.ToHexStringLower(SHA256.HashData(forms[form])),
+                tool.OncePer is null ? null : EffectKey.Of(tenant, Guid.Empty, "", tool.Id, values)
+            );
+        }
     }
 
-    private static string Member(EffectTool tool, JsonElement json, string path)
+    public EffectIntent In(EffectIdentity form) =>
+        this with
+        {
+            Key = form.Key,
+            Args = form.Args,
+            ArgsHash = form.ArgsHash,
+            Guard = form.Guard,
+        };
+
+    /// <summary>Derives the key of each form from the hash of its arguments.</summary>
+    public EffectIntent KeyedBy(Func<string, string> keyOf) =>
+        this with
+        {
+            Key = keyOf(ArgsHash),
+            Forms = [.. Forms.Select(form => form with { Key = keyOf(form.ArgsHash) })],
+        };
+
+    private static string[] Member(EffectTool tool, JsonElement json, string path)
     {
         var at = json;
         foreach (var name in path.Split('.'))
@@ -96,9 +134,12 @@ internal sealed record EffectIntent
             }
         }
 
-        return System.Text.Encoding.UTF8.GetString(CanonicalJson.Of(at));
+        return Array.ConvertAll(CanonicalForms.Of(at), System.Text.Encoding.UTF8.GetString);
     }
 }
+
+/// <summary>The parts of an <see cref="EffectIntent"/> that depend on how its text is normalized.</summary>
+internal sealed record EffectIdentity(string Key, byte[] Args, string ArgsHash, string? Guard);
 
 /// <summary>Describes a call of a model.</summary>
 /// <param name="Name">The requested model, if the client names it.</param>

@@ -95,6 +95,30 @@ internal sealed class EffectLedger(
         }
     }
 
+    /// <summary>Returns the intent in the form that the journal has, so that a recorded effect keeps its key. A new effect gets the canonical form.</summary>
+    public EffectIntent AsRecorded(EffectIntent intent)
+    {
+        if (intent.Forms is not [var canonical, var verbatim])
+        {
+            return intent;
+        }
+
+        var isVerbatim = (Find(canonical.Key), Find(verbatim.Key)) switch
+        {
+            (null, null) => Mentions(canonical.Key == verbatim.Key ? verbatim.ArgsHash : verbatim.Key),
+            (_, null) => false,
+            (null, _) => true,
+            (_, { } known) when canonical.Key == verbatim.Key => known.ArgsHash == verbatim.ArgsHash,
+            // Released workers have used both keys. A call that did not happen must not be made besides the other one.
+            (_, { } known) => known.Status is not (EffectStatus.Retryable or EffectStatus.NotDone),
+        };
+        return intent.In(isVerbatim ? verbatim : canonical);
+    }
+
+    /// <summary>Whether an earlier attempt recorded a key or hash. A call that never started may still have a refusal, a fallback or values.</summary>
+    public bool Mentions(string hash) =>
+        Resumed.Any(record => record.Key == hash || record.ArgsHash?.Contains(hash, StringComparison.Ordinal) is true);
+
     /// <summary>Commits that a call is about to be made.</summary>
     /// <returns>Stored, or why the call must not be made. <see cref="AppendResult.Changed"/>: another writer changed the effect, and it was reloaded.</returns>
     public async Task<AppendResult> IntendAsync(EffectIntent intent, JournalRecord record, bool redeems)
@@ -169,7 +193,7 @@ internal sealed class EffectLedger(
             }
         }
 
-        return Find(intent.Key)
+        return Find(AsRecorded(intent).Key)
             ?? throw new PermanentFailure(
                 $"Effect {intent.Tool.Id} has a record and no journal: the run is older than the journal's retention. It is not repeated.",
                 ReasonCode.InDoubt

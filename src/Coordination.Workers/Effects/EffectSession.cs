@@ -117,7 +117,9 @@ internal sealed partial class EffectSession
         });
 
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
-        EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision);
+        ledger.AsRecorded(
+            EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision)
+        );
 
     /// <summary>Performs an effect, or replays its recorded result.</summary>
     public Task<T> PerformAsync<T>(
@@ -213,6 +215,13 @@ internal sealed partial class EffectSession
         {
             cancellationToken.ThrowIfCancellationRequested();
             Suspension.ThrowIfRaised();
+            if (intent.Forms.Length > 0)
+            {
+                // An attempt that looked like the first one reads the journal only after it has met a recorded effect.
+                intent = ledger.AsRecorded(intent);
+                replay.Requested(intent.Key);
+            }
+
             var known = ledger.Find(intent.Key);
             var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
             await (settings.Offline?.AdmitAsync(intent, known, move) ?? Task.CompletedTask);
@@ -300,13 +309,11 @@ internal sealed partial class EffectSession
 
     /// <summary>Returns the intent with a key that covers all its arguments and the number of earlier identical calls.</summary>
     public EffectIntent KeyedByArguments(EffectIntent intent, int repetition) =>
-        intent with
-        {
-            Key = KeyOf(
-                (intent.IsKept ? "call:" : "read:") + intent.Tool.Id,
-                repetition == 0 ? [intent.ArgsHash] : [intent.ArgsHash, $"{repetition}"]
-            ),
-        };
+        ledger.AsRecorded(
+            intent.KeyedBy(hash =>
+                KeyOf((intent.IsKept ? "call:" : "read:") + intent.Tool.Id, repetition == 0 ? [hash] : [hash, $"{repetition}"])
+            )
+        );
 
     /// <inheritdoc cref="SessionSettings.Spending"/>
     public IStepBudget? Spending => settings.Spending;

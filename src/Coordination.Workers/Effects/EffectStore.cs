@@ -19,12 +19,12 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string guards = units.Dialect.Table("effect_guard");
-    private readonly string reserve = $"""
-        INSERT INTO {units.Dialect.Table("effect")}
-          (tenant, effect_key, run_id, step_id, compensating, tool, class, scope, args_hash, status, calls, version, created_at, changed_at)
-        VALUES (@tenant, @key, @run, @step, @compensating, @tool, @class, @scope, @args_hash, 'open', 1, 1, {units.Dialect.Now}, {units.Dialect.Now})
-        ON CONFLICT (tenant, effect_key) DO NOTHING
-        """;
+    private readonly string reserve = Reservation(units.Dialect, values => $"VALUES ({values})");
+    private readonly string reserveUnlessOther = Reservation(
+        units.Dialect,
+        values =>
+            $"SELECT {values} WHERE NOT EXISTS (SELECT 1 FROM {units.Dialect.Table("effect")} WHERE tenant = @tenant AND effect_key = @other)"
+    );
     private readonly string change = $"""
         UPDATE {units.Dialect.Table("effect")}
         SET status = @status, calls = calls + @calls, version = version + 1, changed_at = {units.Dialect.Now}
@@ -36,21 +36,25 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         FROM {rows} WHERE e.tenant = r."tenant" AND e.effect_key = r."key" AND e.version = r."version"
         """;
 
-    /// <summary>Reserves the effect's key for this step.</summary>
+    /// <summary>Reserves the effect's key for this step, unless it exists in any form.</summary>
     public void Reserve(IUnitOfWork work, StepClaim claim, EffectIntent intent)
     {
+        StatementParameter[] other = intent.OtherForm is { } form ? [("other", form.Key, ColumnKind.Text)] : [];
         work.Execute(
             new Statement(
-                reserve,
-                Tenant(claim),
-                ("key", intent.Key, ColumnKind.Text),
-                ("run", claim.Command.RunId, ColumnKind.Uuid),
-                ("step", claim.Command.StepId, ColumnKind.Text),
-                ("compensating", claim.Command.Compensating, ColumnKind.Bool),
-                ("tool", intent.Tool.Id, ColumnKind.Text),
-                ("class", EnumNames.Of(intent.Tool.Class), ColumnKind.Text),
-                ("scope", intent.ScopeText, ColumnKind.Text),
-                ("args_hash", intent.ArgsHash, ColumnKind.Text)
+                other.Length == 0 ? reserve : reserveUnlessOther,
+                [
+                    Tenant(claim),
+                    ("key", intent.Key, ColumnKind.Text),
+                    ("run", claim.Command.RunId, ColumnKind.Uuid),
+                    ("step", claim.Command.StepId, ColumnKind.Text),
+                    ("compensating", claim.Command.Compensating, ColumnKind.Bool),
+                    ("tool", intent.Tool.Id, ColumnKind.Text),
+                    ("class", EnumNames.Of(intent.Tool.Class), ColumnKind.Text),
+                    ("scope", intent.ScopeText, ColumnKind.Text),
+                    ("args_hash", intent.ArgsHash, ColumnKind.Text),
+                    .. other,
+                ]
             )
             {
                 MustAffect = KeyExists,
@@ -80,17 +84,20 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
         {
             Guard(work, claim, intent);
         }
-        else if (intent.Guard is not null && status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
+        else if (status is EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
         {
             // The effect certainly did not happen, so another step may perform it.
-            work.Execute(
-                new Statement(
-                    $"DELETE FROM {guards} WHERE tenant = @tenant AND guard = @guard AND effect_key = @key",
-                    Tenant(claim),
-                    ("guard", intent.Guard, ColumnKind.Text),
-                    ("key", intent.Key, ColumnKind.Text)
-                )
-            );
+            foreach (var guard in intent.Guards)
+            {
+                work.Execute(
+                    new Statement(
+                        $"DELETE FROM {guards} WHERE tenant = @tenant AND guard = @guard AND effect_key = @key",
+                        Tenant(claim),
+                        ("guard", guard, ColumnKind.Text),
+                        ("key", intent.Key, ColumnKind.Text)
+                    )
+                );
+            }
         }
     }
 
@@ -115,11 +122,14 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
 
     private void Guard(IUnitOfWork work, StepClaim claim, EffectIntent intent)
     {
-        if (intent.Guard is null)
+        foreach (var guard in intent.Guards)
         {
-            return;
+            Guard(work, claim, intent, guard);
         }
+    }
 
+    private void Guard(IUnitOfWork work, StepClaim claim, EffectIntent intent, string guard)
+    {
         work.Execute(
             new Statement(
                 $"""
@@ -130,7 +140,7 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
                 WHERE g.held_until <= {sql.Now} OR g.effect_key = excluded.effect_key
                 """,
                 Tenant(claim),
-                ("guard", intent.Guard, ColumnKind.Text),
+                ("guard", guard, ColumnKind.Text),
                 ("key", intent.Key, ColumnKind.Text),
                 ("tool", intent.Tool.Id, ColumnKind.Text),
                 ("run", claim.Command.RunId, ColumnKind.Uuid),
@@ -141,6 +151,19 @@ internal sealed class EffectStore(IUnitOfWorkFactory units)
                 MustAffect = Guarded,
             }
         );
+    }
+
+    private static string Reservation(SqlDialect dialect, Func<string, string> rowOf)
+    {
+        var row = rowOf(
+            $"@tenant, @key, @run, @step, @compensating, @tool, @class, @scope, @args_hash, 'open', 1, 1, {dialect.Now}, {dialect.Now}"
+        );
+        return $"""
+            INSERT INTO {dialect.Table("effect")}
+              (tenant, effect_key, run_id, step_id, compensating, tool, class, scope, args_hash, status, calls, version, created_at, changed_at)
+            {row}
+            ON CONFLICT (tenant, effect_key) DO NOTHING
+            """;
     }
 
     private static StatementParameter Tenant(StepClaim claim) => ("tenant", claim.Envelope.Tenant, ColumnKind.Text);

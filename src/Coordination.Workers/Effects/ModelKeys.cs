@@ -84,6 +84,12 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         }
     }
 
+    /// <summary>Orders the hashes of a prompt's <see cref="CanonicalForms"/> for lookups. The verbatim one counts only if the journal has it.</summary>
+    public string[] Candidates(string[] hashes) =>
+        hashes is [var canonical, var verbatim] && (ledger.Mentions(verbatim) || ledger.Mentions(keyOf(verbatim, 1)))
+            ? [verbatim, canonical]
+            : [hashes[0]];
+
     /// <summary>The key for a call that the journal does not have.</summary>
     public ModelKey TakeNew(string hash)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -40,7 +41,7 @@ internal static class LegacyPrompts
                 json["result"]!["stillWorks"] = JsonSerializer.SerializeToNode(stillWorks);
             }
 
-            if ((take(PromptHash.Hash(PromptHash.WithFurther(basic, options))) ?? take(PromptHash.Hash(basic))) is { } key)
+            if ((Take(PromptHash.WithFurther(basic, options)) ?? Take(basic)) is { } key)
             {
                 foreach (var ((told, _), stillWorks) in failures.Zip(variant))
                 {
@@ -52,6 +53,9 @@ internal static class LegacyPrompts
         }
 
         return null;
+
+        ModelKey? Take(JsonObject whole) =>
+            Enumerable.Reverse(PromptHash.Hashes(whole)).Select(take).FirstOrDefault(found => found is not null);
     }
 
     public static ChatResponseFormat FormatOf<T>() =>

@@ -30,10 +30,12 @@ internal sealed class ModelTries(
     {
         var (usable, cause) = Usable();
         var basic = PromptHash.Basic(prompt, options);
-        var hash = PromptHash.Of(basic, options);
-        var recorded = session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]);
+        var hashes = session.ModelKeys.Candidates(PromptHash.Of(basic, options));
+        var recorded = hashes
+            .Select(hash => session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]))
+            .FirstOrDefault(found => found is not null);
         var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
-        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hash);
+        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hashes[0]);
         var known = session.Find(key.Value);
         var first = AfterBrokenStream(known, usable);
         cause ??= first > 0 ? known!.Detail : null;

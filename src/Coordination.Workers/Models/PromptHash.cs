@@ -1,7 +1,5 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Coordination.Contracts;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Workers;
@@ -34,8 +32,8 @@ internal static class PromptHash
         };
     }
 
-    /// <summary>The hash of everything that changes the answer. Of a failed tool call only the fact counts, not the library's wording.</summary>
-    public static string Of(JsonObject basic, ChatOptions? options)
+    /// <summary>The hashes of everything that changes the answer. Of a failed tool call only the fact counts, not the library's wording.</summary>
+    public static string[] Of(JsonObject basic, ChatOptions? options)
     {
         var whole = AsHashed(WithFurther(basic, options));
         if (options?.ConversationId is { } conversation)
@@ -44,7 +42,7 @@ internal static class PromptHash
             whole["conversation"] = conversation;
         }
 
-        return Hash(whole);
+        return Hashes(whole);
     }
 
     /// <summary>What <see cref="AgentOptions.KeepPrompts"/> keeps: everything that the hash covers.</summary>
@@ -79,8 +77,9 @@ internal static class PromptHash
     public static IEnumerable<JsonObject> ContentsOf(JsonObject basic) =>
         basic["messages"]!.AsArray().SelectMany(message => message?["contents"]?.AsArray() ?? []).OfType<JsonObject>();
 
-    public static string Hash(JsonObject whole) =>
-        Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(JsonSerializer.SerializeToElement(whole))));
+    public static string Hash(JsonObject whole) => Hashes(whole)[0];
+
+    public static string[] Hashes(JsonObject whole) => CanonicalForms.Hashes(JsonSerializer.SerializeToElement(whole));
 
     /// <summary>A copy with the remaining options: limits, how tools are chosen, and their parameters.</summary>
     public static JsonObject WithFurther(JsonObject basic, ChatOptions? options)

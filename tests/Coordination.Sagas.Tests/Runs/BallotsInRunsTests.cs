@@ -1,7 +1,9 @@
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Runs;
 
@@ -220,6 +222,47 @@ public sealed class BallotsInRunsTests
                 ignoreOrder: true
             );
     }
+
+    [Theory, InlineData(Spellings.Composed, Spellings.Decomposed), InlineData(Spellings.Decomposed, Spellings.Composed)]
+    public void A_decision_counts_when_the_hosts_of_the_run_and_the_ballot_hashed_other_spellings(string ofRun, string ofBallot)
+    {
+        var run = new RunScript(Plans.Of(Refund with { Input = JsonSerializer.SerializeToElement(new { to = Spellings.Decomposed }) }));
+        var ballot = run.All.OfType<RunAction.OpenBallot>().Single().Ballot;
+        StoreHash(run, Spellings.Hash(Canonical(ballot), ofRun));
+
+        run.Receive(Decided(ballot, "refund") with { OpeningHash = Spellings.Hash(Canonical(ballot), ofBallot) });
+
+        run.Sent.ShouldBe(["refund/1"]);
+    }
+
+    [Fact]
+    public void Answers_keep_their_numbers_on_a_released_ballot_that_lists_two_spellings()
+    {
+        var run = new RunScript(Plans.Of(Asked(3), Plans.Step("next", "sort")));
+        run.Complete("sort--1", $"\"{Spellings.Decomposed}\"").Complete("sort--2", $"\"{Spellings.Composed}\"").Complete("sort--3", "3");
+        var ballot = run.All.OfType<RunAction.OpenBallot>().Single().Ballot;
+        ballot = ballot with
+        {
+            Question = ballot.Question.Replace("2 ways", "3 ways", StringComparison.Ordinal),
+            Subject = Plans.Json($$"""{"answer-1":"FIRST","answer-2":"{{Spellings.Composed}}","answer-3":3}"""),
+            Options = [.. ballot.Options, new BallotOption { Name = "answer-3" }],
+        };
+        var hash = Spellings.Hash(Canonical(ballot), Spellings.Decomposed, insteadOf: "FIRST");
+        StoreHash(run, hash);
+
+        run.Receive(Decided(ballot, "answer-2") with { OpeningHash = hash });
+
+        run.State["sort"].Output!.Value.ToString().ShouldBe(Spellings.Composed);
+    }
+
+    private static byte[] Canonical(OpenBallot ballot) =>
+        CanonicalJson.Of(JsonSerializer.Deserialize<JsonElement>(ContractJson.Serialize(ballot)));
+
+    private static void StoreHash(RunScript run, string hash) =>
+        run.State = run.State with
+        {
+            Steps = [.. run.State.Steps.Select(step => step.BallotHash is null ? step : step with { BallotHash = hash })],
+        };
 
     private static RunBallotDecided Decided(OpenBallot ballot, string? option, string outcome = "DECIDED") =>
         new()

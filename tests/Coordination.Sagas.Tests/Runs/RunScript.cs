@@ -19,7 +19,7 @@ internal sealed class RunScript
     }
 
     public SubmitRun Submission { get; }
-    public RunState State { get; private set; }
+    public RunState State { get; set; }
     public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
     public double Jitter { get; set; }
     public Dictionary<RunTimer, DateTimeOffset> Timers { get; } = [];

@@ -1,6 +1,4 @@
-using System.Security.Cryptography;
 using System.Text.Json;
-using Coordination.Contracts;
 
 namespace Coordination.Operations;
 
@@ -27,7 +25,7 @@ internal sealed class ToolCards
         byCallId[content.At("callId").AsString() ?? ""] = card;
         if (answerOf is { } call)
         {
-            pending.Add(new Pending(card, call, HashOf(card.Arguments)));
+            pending.Add(new Pending(card, call, card.Arguments is { } json ? CanonicalForms.Hashes(json) : []));
             pending.RemoveRange(0, Math.Max(0, pending.Count - MaxPending));
         }
         return card;
@@ -55,34 +53,22 @@ internal sealed class ToolCards
     {
         var function = McpFunctionName.OfJournaled(StopScopes.NameOfTool(record.Tool ?? ""));
         var named = pending.FindAll(one => one.Card.Name == function);
-        var found = named.FindAll(one => one.ArgsHash is not null && one.ArgsHash == record.ArgsHash);
+        var found = named.FindAll(one => one.HasArgumentsOf(record));
         // The journal has the arguments as the function binds them, and the name that its effect declares. Either may differ from the model's.
         if (found.Count == 0)
             found = named is [_]
                 ? named
-                : pending.FindAll(one => one.ArgsHash == record.ArgsHash && ChatContents.SizeOf(one.Card.Arguments) > 2);
+                : pending.FindAll(one => one.HasArgumentsOf(record) && ChatContents.SizeOf(one.Card.Arguments) > 2);
         var taken = found.FindAll(one => one.Call == found[^1].Call && one.Card.Name == found[^1].Card.Name);
         pending.RemoveAll(taken.Contains);
         return taken.ConvertAll(one => one.Card);
     }
 
-    private static string? HashOf(JsonElement? arguments)
-    {
-        try
-        {
-            return arguments is { } json ? Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(json))) : null;
-        }
-        catch (ArgumentException)
-        {
-            // Some code points have no normal form.
-            return null;
-        }
-    }
-
-    private sealed class Pending(TranscriptTool card, int call, string? argsHash)
+    private sealed class Pending(TranscriptTool card, int call, string[] hashes)
     {
         public TranscriptTool Card => card;
         public int Call => call;
-        public string? ArgsHash => argsHash;
+
+        public bool HasArgumentsOf(JournalRecord record) => record.ArgsHash is { } hash && hashes.Contains(hash);
     }
 }

@@ -8,7 +8,7 @@ internal sealed class OncePerGate(SessionSettings settings, StepJournal journal,
     public async ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken)
     {
         // A step that has already started the effect skips this check.
-        if (call.Intent.Guard is not { } guard || call.Known is not null || await journal.HolderAsync(guard) is not { } holder)
+        if (call.Intent.Guard is null || call.Known is not null || await HolderAsync(call.Intent) is not { } holder)
         {
             return GateVerdict.Admitted;
         }
@@ -21,8 +21,14 @@ internal sealed class OncePerGate(SessionSettings settings, StepJournal journal,
     }
 
     /// <summary>Builds the failure for a business effect that another step reserved concurrently.</summary>
-    public async Task<EffectFailure> TakenAsync(EffectIntent intent) =>
-        await RefusedAsync(intent, await journal.HolderAsync(intent.Guard!));
+    public async Task<EffectFailure> TakenAsync(EffectIntent intent) => await RefusedAsync(intent, await HolderAsync(intent));
+
+    /// <summary>Finds the reservation that lasts longest among the forms of the guard.</summary>
+    private async Task<(Guid RunId, string StepId, DateTimeOffset Until)?> HolderAsync(EffectIntent intent)
+    {
+        var holders = await Task.WhenAll(intent.Guards.Select(guard => journal.HolderAsync(guard)));
+        return holders.MaxBy(holder => holder?.Until);
+    }
 
     private async Task<EffectFailure> RefusedAsync(EffectIntent intent, (Guid RunId, string StepId, DateTimeOffset Until)? holder)
     {
