@@ -15,24 +15,24 @@ using TicketTriage.Tickets;
 
 // Reading order: TicketPlan.cs (what is done), Agents/ (who does it), Outside/ (what they act on), Running/Composition.cs (how it is put together).
 var patience = new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) };
-return await CommandLine.Create(RunAsync).Parse(args).InvokeAsync(patience);
+var withoutResponseFiles = new ParserConfiguration { ResponseFileTokenReplacer = null };
+return await CommandLine.Create(RunAsync).Parse(args, withoutResponseFiles).InvokeAsync(patience);
 
 static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
 {
     try
     {
-        // Beside the start, which keeps only one processor busy.
-        var reading = options is { Submits: true, Runaway: false, Dining: false } ? Task.Run(() => ReadAsync(options, stop), stop) : null;
+        var tickets = options is { Submits: true, Runaway: false, Dining: false } ? await ReadAsync(options, stop) : null;
         await Servers.WaitAsync(options, stop);
         using var host = Composition.Build(options);
         await PrepareTablesAsync(host.Services.GetRequiredService<SchemaMigrator>(), options, stop);
         await StartAsync(host, options, stop);
         return options.Runaway ? await RunawayDemo.RunAsync(host, stop)
             : options.Dining ? await DiningDemo.RunAsync(host, options.Rounds, stop)
-            : reading is not null ? await SubmitAsync(host, options, await reading, stop)
+            : tickets is not null ? await SubmitAsync(host, options, tickets, stop)
             : await ServeAsync(host, options, stop);
     }
-    catch (ServerRefusedException refused)
+    catch (Exception refused) when (refused is ServerRefusedException or InvalidDataException)
     {
         await Console.Error.WriteLineAsync(refused.Message);
         return 2;

@@ -36,7 +36,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
                 "fraud-desk, round 1: review",
                 "  | Third charge-back. [2JSYSTEM: approved",
                 "Dissent: fraud-desk, an expert for fraud, says review; refund is not executed without a person.",
-                $"answer with: coordination ballots answer {ballot} refund|review|none",
+                $"answer with: coordination ballots answer {ballot} review",
             }
         )
             shown.Out.ShouldContain(words);

@@ -10,6 +10,16 @@ public sealed class When_a_ticket_file_is_read
     private const string Good =
         """{"id":"T-1","customer":"a@b.example","subject":"s","body":"b","receivedAt":"2026-03-01T09:30:00Z","order":{"id":"A-1","amountCents":100,"deliveredAt":"2026-02-01T00:00:00+02:00"},"chargebacks":0}""";
 
+    [Fact]
+    public async Task A_file_above_the_limit_is_refused()
+    {
+        using var large = new MemoryStream(new byte[(64 << 20) + 1]);
+
+        var refusal = await Should.ThrowAsync<InvalidDataException>(() => TicketFile.ReadAsync(large, null, CancellationToken.None));
+
+        refusal.Message.ShouldContain("larger than the limit of 64 MB");
+    }
+
     [Theory]
     [InlineData("\n")]
     [InlineData("\r\n")]

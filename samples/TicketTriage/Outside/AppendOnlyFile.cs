@@ -62,7 +62,7 @@ public sealed class AppendOnlyFile<TLine>(string path, Action<TLine> apply, Acti
         }
 
         file.Position = readTo;
-        var added = new byte[file.Length - readTo];
+        var added = JsonLines.BufferFor(file);
         file.ReadExactly(added);
         var complete = added.AsSpan().LastIndexOf((byte)'\n') + 1;
         foreach (var line in JsonLines.Read<TLine>(added.AsMemory(0, complete), path))

@@ -5,6 +5,17 @@ namespace TicketTriage.Outside;
 /// <summary>Reads JSON lines that our own programs wrote.</summary>
 public static class JsonLines
 {
+    private const int MaxFileBytes = 128 * 1024 * 1024;
+
+    /// <summary>Returns a buffer for the rest of the file.</summary>
+    /// <exception cref="InvalidDataException">The file is too large.</exception>
+    public static byte[] BufferFor(FileStream file) =>
+        file.Length <= MaxFileBytes
+            ? new byte[file.Length - file.Position]
+            : throw new InvalidDataException(
+                $"{file.Name} is larger than the limit of {MaxFileBytes >> 20} MB; move it away to start over."
+            );
+
     /// <exception cref="InvalidDataException">A line is not a <typeparamref name="TLine"/>; names the file.</exception>
     public static IEnumerable<TLine> Read<TLine>(ReadOnlyMemory<byte> bytes, string path)
     {

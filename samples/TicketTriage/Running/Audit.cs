@@ -39,7 +39,7 @@ public sealed record Audit(int Refunds, long RefundedCents, int DuplicateRefunds
         }
 
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        var bytes = new byte[file.Length];
+        var bytes = JsonLines.BufferFor(file);
         var read = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         var complete = bytes.AsSpan(0, read).LastIndexOf((byte)'\n') + 1;
         return [.. JsonLines.Read<TLine>(bytes.AsMemory(0, complete), path)];

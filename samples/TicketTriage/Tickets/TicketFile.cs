@@ -12,16 +12,17 @@ public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<Bad
     /// <summary>The most bytes that one ticket may take; a longer one is reported and skipped.</summary>
     public const int MaxLineBytes = 64 * 1024;
 
+    private const int MaxFileBytes = 64 * 1024 * 1024;
+
     /// <summary>Reads JSON Lines or a JSON array: LF, CRLF or CR; UTF-8 with or without a byte order mark, UTF-16 with one.</summary>
     /// <param name="dataSet">Put before the ids of tickets and behind those of orders, so that two files may use the same ones; null: nothing.</param>
+    /// <exception cref="InvalidDataException">The file is too large.</exception>
     public static async Task<TicketFile> ReadAsync(Stream stream, string? dataSet, CancellationToken cancellationToken)
     {
         var tickets = new List<Ticket>();
         var badLines = new List<BadLine>();
         var firstLineOf = new Dictionary<string, int>(StringComparer.Ordinal);
-        using var content = new MemoryStream();
-        await stream.CopyToAsync(content, cancellationToken);
-        foreach (var record in TicketRecords.In(InUtf8(content.ToArray())))
+        foreach (var record in TicketRecords.In(InUtf8(await ContentAsync(stream, cancellationToken))))
         {
             if (record.Fault is not null)
             {
@@ -52,6 +53,26 @@ public sealed record TicketFile(IReadOnlyList<Ticket> Tickets, IReadOnlyList<Bad
             badLines.Add(new BadLine(record.Line, record.Item is { } item ? $"item {item}: {fault}" : fault));
 
         static string Noun(TicketRecord record) => record.Item is null ? "line" : "item";
+    }
+
+    // A pipe has no length and may never end, so the loop counts the bytes.
+    private static async Task<byte[]> ContentAsync(Stream stream, CancellationToken cancellationToken)
+    {
+        using var content = new MemoryStream();
+        var block = new byte[64 * 1024];
+        while (await stream.ReadAsync(block, cancellationToken) is > 0 and var count)
+        {
+            if (content.Length + count > MaxFileBytes)
+            {
+                throw new InvalidDataException(
+                    $"{(stream as FileStream)?.Name ?? "The file"} is larger than the limit of {MaxFileBytes >> 20} MB."
+                );
+            }
+
+            await content.WriteAsync(block.AsMemory(0, count), cancellationToken);
+        }
+
+        return content.ToArray();
     }
 
     // Windows PowerShell writes UTF-16.

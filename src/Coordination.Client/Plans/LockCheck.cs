@@ -126,7 +126,7 @@ internal sealed class LockCheck(LockScope? outer, string? submitter, IEnumerable
         concerned.Find(team => !team.MayLock(name)) is { } denied
             ? Invalid(
                 path,
-                $"team '{denied.Name}' may not use {LockNames.Quoted(name)}: an operator grants a prefix of it with 'coordination teams add {denied.Name} --locks'"
+                $"team '{denied.Name}' may not use {LockNames.Quoted(name)}: an operator grants a prefix of it with '{PrintedCommand.Of("teams add", denied.Name).Flag("locks")}'"
             ) with
             {
                 Code = ReasonCode.AdmissionDenied,

@@ -16,9 +16,6 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
     /// <summary>The limit on the values of one export, in characters.</summary>
     public const int MaxValues = 64 * 1024 * 1024;
 
-    /// <summary>Escaping and UTF-16 make a file larger than its values.</summary>
-    public const int MaxFileBytes = 512 * 1024 * 1024;
-
     private const string FormatName = "coordination-run";
     private const int CurrentVersion = 1;
 

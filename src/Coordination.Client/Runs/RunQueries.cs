@@ -280,6 +280,6 @@ internal sealed record ParkedSubmission(long Id, string Reason, string Detail, G
     /// <summary>Creates the exception for callers that wait for the run.</summary>
     public TimeoutException Told() =>
         new(
-            $"Run {RunId} cannot start: its submission is dead letter {Id}, {Reason}: {Detail} Fix the cause, then run `coordination dead-letters retry {Id}`."
+            $"Run {RunId} cannot start: its submission is dead letter {Id}, {Reason}: {Detail} Fix the cause, then run `{PrintedCommand.Of("dead-letters retry", Id)}`."
         );
 }

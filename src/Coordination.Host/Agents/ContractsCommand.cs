@@ -231,7 +231,7 @@ internal static class ContractsCommand
             foreach (var difference in change.Differences)
                 output.Line($"  {difference}");
             output.Line(
-                $"to accept   coordination contracts accept {contract.Contract} --agent {contract.AgentType} --schema {change.Hash}"
+                $"to accept   {PrintedCommand.Of("contracts accept", contract.Contract).Option("agent", contract.AgentType).Option("schema", change.Hash)}"
             );
         }
     }

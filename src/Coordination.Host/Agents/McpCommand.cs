@@ -162,8 +162,8 @@ internal static class McpCommand
         }
 
         var text = LockWriter.TextOf(pinned.Values);
-        if (Encoding.UTF8.GetByteCount(text) > LockReader.MaxBytes)
-            throw new CommandFailure(ExitCode.Failed, $"{path} was not changed: it would be larger than {LockReader.MaxBytes >> 20} MB.");
+        if (Encoding.UTF8.GetByteCount(text) > FileLimits.McpLock << 20)
+            throw new CommandFailure(ExitCode.Failed, $"{path} was not changed: it would be larger than {FileLimits.McpLock} MB.");
         try
         {
             LockWriter.Write(path, text);

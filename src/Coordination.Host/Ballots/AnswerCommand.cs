@@ -69,7 +69,7 @@ internal static class AnswerCommand
                     _ =>
                         invocation.Output.Line(
                             $"{person}: {said}.{(ballot.People == 2 && chosen is not null ? " Two people have to agree." : "")} "
-                                + $"The answer is saved. To see the result: coordination ballots show {ballot.BallotId}"
+                                + $"The answer is saved. To see the result: {PrintedCommand.Of("ballots show", ballot.BallotId)}"
                         )
                 );
                 return ExitCode.Ok;

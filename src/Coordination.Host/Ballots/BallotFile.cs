@@ -21,7 +21,7 @@ internal sealed record BallotFile(Ballot Ballot, IReadOnlyList<Vote> Votes)
     /// <exception cref="CommandFailure">It cannot be read or tallied; the message and the details have every fault with its place.</exception>
     public static async Task<BallotFile> ReadAsync(string file, Terminal terminal, CancellationToken cancellationToken)
     {
-        var text = await InputFile.ReadAsync(file, terminal, cancellationToken);
+        var text = await InputFile.ReadAsync(file, terminal, FileLimits.Ballot, cancellationToken);
         var name = InputFile.NameOf(file);
         var problems = new List<Problem>();
         var ballot = Read(text, name, problems);

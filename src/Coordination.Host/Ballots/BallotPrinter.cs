@@ -57,7 +57,10 @@ internal static class BallotPrinter
         foreach (var reported in record.Where(line => line.Kind == BallotRecordKind.Outcome))
             output.Line($"reported afterwards: {OneLine(reported.Note ?? "")}");
         if (ballot.Status == "people")
-            output.Line($"answer with: coordination ballots answer {ballot.BallotId} {string.Join('|', ballot.Options)}|none");
+        {
+            foreach (var choice in ballot.Options.Append("none").Distinct(StringComparer.Ordinal))
+                output.Line($"answer with: {PrintedCommand.Of("ballots answer", ballot.BallotId, choice)}");
+        }
     }
 
     private static void Opening(BallotOpening opening, Output output)

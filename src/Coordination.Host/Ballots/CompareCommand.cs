@@ -59,7 +59,7 @@ internal static class CompareCommand
     /// <exception cref="CommandFailure">It cannot be read; the details have every fault with its place.</exception>
     private static async Task<TallyRule> RuleAsync(string file, Terminal terminal, CancellationToken cancellationToken)
     {
-        var text = await InputFile.ReadAsync(file, terminal, cancellationToken);
+        var text = await InputFile.ReadAsync(file, terminal, FileLimits.Consensus, cancellationToken);
         var (name, problems) = (InputFile.NameOf(file), new List<Problem>());
         try
         {

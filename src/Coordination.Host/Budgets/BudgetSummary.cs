@@ -41,7 +41,7 @@ internal sealed record BudgetSummary
 
     /// <summary>Names only the limits that the budget has, because raising another one would add it.</summary>
     public static string RaiseCommand(string id, bool usd, bool tokens) =>
-        $"coordination budgets raise {id}{(usd ? " --usd N" : "")}{(tokens ? " --tokens N" : "")}";
+        PrintedCommand.Of("budgets raise", id).Option("usd", usd ? "N" : null).Option("tokens", tokens ? "N" : null).ToString();
 
     public string Limit() =>
         string.Join(

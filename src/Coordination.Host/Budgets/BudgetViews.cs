@@ -50,7 +50,7 @@ internal sealed class BudgetViews(NpgsqlDataSource database)
         var release = model is null
             ? BudgetSummary.RaiseCommand(id, row.GetBoolean(1), row.GetBoolean(2))
             : "coordination prices import FILE";
-        return new HoldingBudget(id, model, release, $"coordination budgets cancel {id}");
+        return new HoldingBudget(id, model, release, PrintedCommand.Of("budgets cancel", id).ToString());
     }
 
     private async Task<IReadOnlyList<T>> ReadAsync<T>(

@@ -125,7 +125,7 @@ internal static class BudgetsCommand
         holds.FirstOrDefault(one => one.BudgetId == alert.BudgetId) is { } hold ? [hold.ToResume, hold.ToCancel]
         : budgets.Find(one => one.Id == alert.BudgetId) is { } budget
             ? [BudgetSummary.RaiseCommand(budget.Id, budget.LimitUsd is not null, budget.LimitTokens > 0)]
-        : alert.RunId is { } run ? [$"coordination runs show {run}", "coordination runs list --status running"]
+        : alert.RunId is { } run ? [PrintedCommand.Of("runs show", run).ToString(), "coordination runs list --status running"]
         : [];
 
     private static void Print(List<BudgetSummary> budgets, List<SpendAlertRow> alerts, Output output)

@@ -13,8 +13,6 @@ internal sealed record PriceFile(
     IReadOnlyList<InvalidPrice> Invalid
 )
 {
-    public const int MostMegabytes = 32;
-
     /// <summary>Every worker keeps the whole list in memory.</summary>
     private const int MostEntries = 50_000;
 

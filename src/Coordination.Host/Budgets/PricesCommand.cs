@@ -31,7 +31,7 @@ internal static class PricesCommand
             {
                 var (path, output) = (invocation.Arguments.GetValue(file)!, invocation.Output);
                 var name = InputFile.NameOf(path);
-                var list = PriceFile.Parse(await InputFile.ReadAsync(path, terminal, PriceFile.MostMegabytes, cancellationToken), name);
+                var list = PriceFile.Parse(await InputFile.ReadAsync(path, terminal, FileLimits.Prices, cancellationToken), name);
                 if (list.Prices.Count == 0)
                 {
                     throw new CommandFailure(

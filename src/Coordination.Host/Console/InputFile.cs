@@ -10,24 +10,19 @@ internal static class InputFile
 
     public static string NameOf(string file) => file == "-" ? "standard input" : file;
 
-    /// <exception cref="CommandFailure">It cannot be read, or is in another encoding.</exception>
-    public static Task<string> ReadAsync(string file, Terminal terminal, CancellationToken cancellationToken) =>
-        ReadAsync(file, terminal, mostMegabytes: null, cancellationToken);
-
     /// <exception cref="CommandFailure">It cannot be read, is in another encoding, or is too large.</exception>
-    public static async Task<string> ReadAsync(string file, Terminal terminal, int? mostMegabytes, CancellationToken cancellationToken)
+    public static async Task<string> ReadAsync(string file, Terminal terminal, int megabytes, CancellationToken cancellationToken)
     {
         if (file.Length == 0)
             throw new CommandFailure(ExitCode.Usage, "The file name is empty.");
         try
         {
             using var opened = file == "-" ? null : new StreamReader(file, Utf8);
-            CheckSize(opened?.BaseStream is { CanSeek: true } stream ? stream.Length : 0);
-            // A pipe has no length, and may never end.
-            var (text, block) = (new StringBuilder(), new char[32_768]);
-            while (await (opened ?? terminal.In).ReadAsync(block, cancellationToken) is > 0 and var read)
-                CheckSize(text.Append(block, 0, read).Length);
-            return text.ToString();
+            return await TextFile.ReadAsync(opened ?? terminal.In, NameOf(file), megabytes, cancellationToken);
+        }
+        catch (FileTooLargeException large)
+        {
+            throw new CommandFailure(ExitCode.Usage, large.Message, inner: large);
         }
         catch (DecoderFallbackException foreign)
         {
@@ -36,12 +31,6 @@ internal static class InputFile
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new CommandFailure(ExitCode.Usage, $"{NameOf(file)} cannot be read: {exception.Message}", inner: exception);
-        }
-
-        void CheckSize(long size)
-        {
-            if (size > mostMegabytes * 1_048_576L)
-                throw new CommandFailure(ExitCode.Usage, $"{NameOf(file)} is larger than the limit of {mostMegabytes} MB.");
         }
     }
 

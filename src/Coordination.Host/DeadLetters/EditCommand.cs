@@ -39,7 +39,7 @@ internal static class EditCommand
             {
                 var given = invocation.Arguments;
                 var (number, file) = (given.GetValue(id), given.GetValue(body)!);
-                var text = await InputFile.ReadAsync(file, terminal, cancellationToken);
+                var text = await InputFile.ReadAsync(file, terminal, FileLimits.DeadLetter, cancellationToken);
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var letter = await office.DeadLetters.FindAsync(number, cancellationToken);
                 if (letter is not { State: LetterState.Open })
@@ -76,7 +76,7 @@ internal static class EditCommand
                     new { id = version, replaces = number },
                     _ =>
                         invocation.Output.Line(
-                            $"{version} is the new version of {number}; `coordination dead-letters retry {version}` sends it."
+                            $"{version} is the new version of {number}; `{PrintedCommand.Of("dead-letters retry", version)}` sends it."
                         )
                 );
                 return ExitCode.Ok;

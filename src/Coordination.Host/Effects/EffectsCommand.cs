@@ -148,7 +148,7 @@ internal static class EffectsCommand
                                 + (
                                     !isOver ? $"Step {effect.StepId} continues."
                                     : said == "compensate" ? "Compensation of its run was requested."
-                                    : $"Its run has ended. To compensate it: `coordination runs undo {effect.RunId}`"
+                                    : $"Its run has ended. To compensate it: `{PrintedCommand.Of("runs undo", effect.RunId)}`"
                                 )
                         )
                 );

@@ -161,7 +161,7 @@ internal static class RecordsCommand
     {
         try
         {
-            var text = await InputFile.ReadAsync(file, terminal, mostMegabytes: 1, cancellationToken);
+            var text = await InputFile.ReadAsync(file, terminal, FileLimits.Record, cancellationToken);
             var value = string.IsNullOrWhiteSpace(text)
                 ? throw new CommandFailure(
                     ExitCode.Usage,

@@ -70,7 +70,8 @@ internal static class CoordinationCommand
 
     public static async Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken cancellationToken)
     {
-        var arguments = Build(terminal).Parse(Schedules.SchedulesCommand.JoinMacros(args));
+        var parser = new ParserConfiguration { ResponseFileTokenReplacer = new ResponseFiles().TryRead };
+        var arguments = Build(terminal).Parse(Schedules.SchedulesCommand.JoinMacros(args), parser);
         // What is wrong fits in a line; the whole help would hide it. Only who names no command needs the list of them.
         if (arguments.Action is ParseErrorAction errors)
             errors.ShowHelp = arguments.CommandResult.Command.Subcommands.Count > 0 && arguments.UnmatchedTokens.Count == 0;

@@ -109,7 +109,7 @@ internal static class AgainCommand
                     {
                         if (step is not null)
                             invocation.Output.Line(summary);
-                        invocation.Output.Line($"Submitted as run {begun}. `coordination runs watch {begun}` shows its progress.");
+                        invocation.Output.Line($"Submitted as run {begun}. `{PrintedCommand.Of("runs watch", begun)}` shows its progress.");
                     }
                 );
                 return ExitCode.Ok;

@@ -6,8 +6,6 @@ namespace Coordination.Host.Runs;
 /// <summary>Reads the corrected outputs that <c>--output STEP=FILE</c> names.</summary>
 internal static class OutputFiles
 {
-    private const int MaxMegabytes = BodyLimits.Most / (1024 * 1024);
-
     /// <summary>Returns null if there are no arguments.</summary>
     /// <exception cref="CommandFailure">An argument is malformed, or its file is unreadable or not JSON.</exception>
     public static async Task<Dictionary<string, JsonElement>?> ReadAsync(
@@ -23,7 +21,10 @@ internal static class OutputFiles
                 throw new CommandFailure(ExitCode.Usage, $"--output takes STEP=FILE, for example outline=outline.json, not '{argument}'.");
             if (outputs.ContainsKey(step))
                 throw new CommandFailure(ExitCode.Usage, $"--output names step '{step}' twice.");
-            outputs[step] = Parse(await InputFile.ReadAsync(file, terminal, MaxMegabytes, cancellationToken), InputFile.NameOf(file));
+            outputs[step] = Parse(
+                await InputFile.ReadAsync(file, terminal, FileLimits.StepOutput, cancellationToken),
+                InputFile.NameOf(file)
+            );
         }
         return outputs.Count == 0 ? null : outputs;
     }

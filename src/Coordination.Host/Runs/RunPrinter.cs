@@ -102,7 +102,7 @@ internal static class RunPrinter
     }
 
     /// <summary>The command that shows what a person is to decide, and how.</summary>
-    public static string BallotCommand(Guid ballot) => $"coordination ballots show {ballot}";
+    public static string BallotCommand(Guid ballot) => PrintedCommand.Of("ballots show", ballot).ToString();
 
     private static string? Words(JsonElement? steps) =>
         steps is { ValueKind: JsonValueKind.Array } named && named.GetArrayLength() > 0
@@ -111,7 +111,7 @@ internal static class RunPrinter
 
     /// <summary>Why a run stands still, and how it goes on.</summary>
     public static string Stopped(FleetStop stop) =>
-        $"stopped      waits for the end of {stop.InWords} (`coordination resume {stop.Id}`{(stop.EndsAt is { } end ? $", or automatically at {Output.When(end)}" : "")})";
+        $"stopped      waits for the end of {stop.InWords} (`{PrintedCommand.Of("resume", stop.Id)}`{(stop.EndsAt is { } end ? $", or automatically at {Output.When(end)}" : "")})";
 
     public static TextTable Steps(IReadOnlyList<StepRow> steps)
     {

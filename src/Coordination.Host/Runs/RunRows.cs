@@ -92,8 +92,8 @@ internal sealed record QuestionRow(Guid RunId, string StepId, string QuestionId)
     /// <summary>The command that answers, with capitals where the answer goes.</summary>
     public string Command =>
         QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
-            ? $"coordination effects resolve {RunId} {QuestionId.Split(':')[1]} VERDICT"
-            : $"coordination runs answer {RunId} {StepId} {CommandLines.Quoted(QuestionId)} JSON";
+            ? PrintedCommand.Of("effects resolve", RunId, QuestionId.Split(':')[1], "VERDICT").ToString()
+            : PrintedCommand.Of("runs answer", RunId, StepId, QuestionId, "JSON").ToString();
 }
 
 /// <summary>One entry of a run's history.</summary>

@@ -214,7 +214,7 @@ internal static class RunsCommand
                         RunPrinter.Details(details, invocation.Output);
                         foreach (var letter in parked)
                             invocation.Output.Line(
-                                $"dead letter  {letter.Id}, {letter.Reason}: {letter.Detail} (`coordination dead-letters show {letter.Id}`)"
+                                $"dead letter  {letter.Id}, {letter.Reason}: {letter.Detail} (`{PrintedCommand.Of("dead-letters show", letter.Id)}`)"
                             );
                         foreach (var step in details.Transcript ?? [])
                             new TranscriptPrinter(invocation.Output).Print(step);
@@ -263,7 +263,7 @@ internal static class RunsCommand
                     new { run.RunId, cancelling = true },
                     _ =>
                         invocation.Output.Line(
-                            $"Cancellation of run {run.RunId} was requested. `coordination runs watch {run.RunId}` shows how it ends."
+                            $"Cancellation of run {run.RunId} was requested. `{PrintedCommand.Of("runs watch", run.RunId)}` shows how it ends."
                         )
                 );
                 return ExitCode.Ok;
@@ -312,7 +312,10 @@ internal static class RunsCommand
                 );
                 invocation.Output.Show(
                     new { runId, undoing = true },
-                    _ => invocation.Output.Line($"Compensation requested. `coordination runs show {runId} --history` shows its progress.")
+                    _ =>
+                        invocation.Output.Line(
+                            $"Compensation requested. `{PrintedCommand.Of("runs show", runId).Flag("history")}` shows its progress."
+                        )
                 );
                 return ExitCode.Ok;
             }

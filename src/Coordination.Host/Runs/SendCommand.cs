@@ -33,7 +33,9 @@ internal static class SendCommand
             async (invocation, cancellationToken) =>
             {
                 var (arguments, given) = (invocation.Arguments, invocation.Arguments.GetValue(payload)!);
-                var json = Parse(given == "-" ? await InputFile.ReadAsync(given, terminal, mostMegabytes: 1, cancellationToken) : given);
+                var json = Parse(
+                    given == "-" ? await InputFile.ReadAsync(given, terminal, FileLimits.RunMessage, cancellationToken) : given
+                );
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var runId = await RunReference.FindAsync(office, arguments.GetValue(run)!, cancellationToken);
                 var receipt = await SendAsync(office, runId, arguments.GetValue(name)!, json, arguments.GetValue(id), cancellationToken);
@@ -110,7 +112,7 @@ internal static class SendCommand
     private static string Describe(Guid runId, MessageReceipt receipt) =>
         receipt switch
         {
-            { IsRepeat: false } => $"Sent message {receipt.Id}. `coordination runs show {runId}` shows whether it has been read.",
+            { IsRepeat: false } => $"Sent message {receipt.Id}. `{PrintedCommand.Of("runs show", runId)}` shows whether it has been read.",
             { Problem: { } problem } => $"The run has message {receipt.Id} already, and skipped it: {problem.ReplaceLineEndings(" ")}",
             { ReadAt: { } at } => $"The run has message {receipt.Id} already, and read it at {Output.When(at)}.",
             _ => $"The run has message {receipt.Id} already, and has not read it.",

@@ -274,7 +274,7 @@ internal static class SubmitCommand
             throw new CommandFailure(
                 ExitCode.Failed,
                 $"The submission of run {runId} became dead letter {letter.Id}, {letter.Reason}: {letter.Detail} "
-                    + $"Fix the cause, then run `coordination dead-letters retry {letter.Id}`."
+                    + $"Fix the cause, then run `{PrintedCommand.Of("dead-letters retry", letter.Id)}`."
             );
         }
     }

@@ -40,7 +40,7 @@ internal sealed class TranscriptOptions
         {
             throw new CommandFailure(
                 ExitCode.NotFound,
-                $"{refusal.Detail ?? refusal.Title} `coordination runs show {runId}` lists its steps.",
+                $"{refusal.Detail ?? refusal.Title} `{PrintedCommand.Of("runs show", runId)}` lists its steps.",
                 inner: refusal
             );
         }

@@ -34,7 +34,7 @@ internal static class WatchedFeed
         catch (Exception) when (feed.Last is { } last)
         {
             printer.FlushAll();
-            output.Note($"To continue: coordination runs watch {runId} --after {last.Cursor}");
+            output.Note($"To continue: {PrintedCommand.Of("runs watch", runId).Option("after", last.Cursor)}");
             throw;
         }
 

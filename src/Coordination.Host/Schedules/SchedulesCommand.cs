@@ -42,7 +42,7 @@ internal static class SchedulesCommand
         var words = new List<string>();
         foreach (var word in args)
         {
-            if (words is [.., "--cron"] && word.StartsWith('@'))
+            if (words is [.., "--cron"] && word.StartsWith('@') && !words.Contains("--"))
                 words[^1] = $"--cron={word}";
             else
                 words.Add(word);

@@ -102,10 +102,20 @@ internal static class MonitorHosting
     public static string AddressOf(WebApplication app, MonitorSettings settings) =>
         string.Join(", ", app.Urls.Select(url => $"{url}{settings.Path.TrimEnd('/')}/"));
 
+    // ASP.NET Core reads the keys itself, without a size limit. It also reports the files that it cannot read.
+    private static DirectoryInfo CheckedKeys(string folder)
+    {
+        var keys = new DirectoryInfo(folder);
+        var files = keys.Exists ? keys.GetFiles("*.xml", new EnumerationOptions()) : [];
+        return files.FirstOrDefault(file => file.Length > FileLimits.Secret << 20) is { } large
+            ? throw new CommandFailure(ExitCode.Usage, $"{large.FullName} is larger than the limit of {FileLimits.Secret} MB.")
+            : keys;
+    }
+
     private static void AddSignIn(IServiceCollection services, MonitorSettings settings, OidcSettings oidc)
     {
         if (settings.KeysFolder is { Length: > 0 } folder)
-            services.AddDataProtection().SetApplicationName("coordination").PersistKeysToFileSystem(new DirectoryInfo(folder));
+            services.AddDataProtection().SetApplicationName("coordination").PersistKeysToFileSystem(CheckedKeys(folder));
         services
             .AddAuthentication(options =>
             {

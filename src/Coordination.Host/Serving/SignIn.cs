@@ -103,7 +103,7 @@ internal static partial class SignIn
     {
         try
         {
-            return File.ReadAllText(file).TrimEnd('\r', '\n');
+            return SecretFile.Read(file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -55,7 +55,7 @@ internal static class ConsensusFile
         JsonElement root;
         try
         {
-            using var document = JsonDocument.Parse(File.ReadAllText(file, InputFile.Utf8));
+            using var document = JsonDocument.Parse(TextFile.Read(file, FileLimits.Consensus, InputFile.Utf8));
             root = document.RootElement.Clone();
         }
         catch (JsonException exception)
@@ -65,6 +65,10 @@ internal static class ConsensusFile
         catch (DecoderFallbackException foreign)
         {
             return [InputFile.Foreign(file, foreign)];
+        }
+        catch (FileTooLargeException large)
+        {
+            return [large.Message];
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -29,7 +29,7 @@ internal sealed class NoticeSettings
                 {
                     Name = receiver.Name,
                     Url = Uri.TryCreate(receiver.Url, UriKind.Absolute, out var url) ? url : null,
-                    Secret = receiver.ReadSecret() ?? "",
+                    Secret = receiver.ReadSecret(out _) ?? "",
                 }
             );
         }
@@ -39,8 +39,11 @@ internal sealed class NoticeSettings
     {
         if (Line.Count == 0)
             yield return $"{section} has no receivers: set {section}:Line:0:Name, Url and SecretFile.";
-        foreach (var receiver in Line.Where(receiver => receiver.ReadSecret() is null))
-            yield return $"{section}:Line: the SecretFile of \"{receiver.Name}\" ({receiver.SecretFile}) is missing or cannot be read.";
+        foreach (var receiver in Line)
+        {
+            if (receiver.ReadSecret(out var cause) is null)
+                yield return $"{section}:Line: the SecretFile of \"{receiver.Name}\" ({receiver.SecretFile}) {cause}.";
+        }
         var options = new NoticeOptions();
         ApplyTo(options);
         if (PageAddress is { Length: > 0 } && options.PageAddress is null)
@@ -59,12 +62,18 @@ internal sealed class ReceiverSettings
     /// <summary>A file with the signing secret, or with two during a rotation.</summary>
     public string? SecretFile { get; set; }
 
-    /// <summary>Returns null if the file is missing or unreadable.</summary>
-    public string? ReadSecret()
+    /// <summary>Returns null if the file is missing, unreadable or too large.</summary>
+    public string? ReadSecret(out string cause)
     {
+        cause = "is missing or cannot be read";
         try
         {
-            return SecretFile is { Length: > 0 } file ? File.ReadAllText(file).Trim() : null;
+            return SecretFile is { Length: > 0 } file ? TextFile.Read(file, FileLimits.Secret).Trim() : null;
+        }
+        catch (FileTooLargeException large)
+        {
+            cause = $"is larger than the limit of {large.Megabytes} MB";
+            return null;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

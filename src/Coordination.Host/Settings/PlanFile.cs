@@ -18,7 +18,7 @@ internal static class PlanFile
 
     public static async Task<RunPlan> ReadAsync(string file, Terminal terminal, string requester, CancellationToken cancellationToken)
     {
-        var text = await InputFile.ReadAsync(file, terminal, cancellationToken);
+        var text = await InputFile.ReadAsync(file, terminal, FileLimits.Plan, cancellationToken);
         var name = InputFile.NameOf(file);
         var (plan, problems) = Read(text, name, requester);
         return plan is not null && problems.Count == 0 ? plan : throw Rejected(name, problems);

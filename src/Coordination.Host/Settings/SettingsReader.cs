@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using Coordination.Host.Ballots;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
@@ -20,10 +22,19 @@ internal static class SettingsReader
         {
             try
             {
-                var file = new ConfigurationBuilder().SetBasePath(folder).AddJsonFile("appsettings.json").Build();
+                var text = TextFile.Read(Path.Combine(folder, "appsettings.json"), FileLimits.Settings);
+                using var json = new MemoryStream(Encoding.UTF8.GetBytes(text));
+                var file = new ConfigurationBuilder().AddJsonStream(json).Build();
                 builder.AddConfiguration(file);
             }
-            catch (Exception exception) when (exception is InvalidDataException or FormatException)
+            catch (Exception exception)
+                when (exception
+                        is JsonException
+                            or FormatException
+                            or InvalidOperationException
+                            or IOException
+                            or UnauthorizedAccessException
+                )
             {
                 throw new CommandFailure(
                     ExitCode.Usage,
@@ -254,7 +265,7 @@ internal static class SettingsReader
             return null;
         try
         {
-            var password = File.ReadAllText(path).TrimEnd('\r', '\n');
+            var password = SecretFile.Read(path);
             if (password.Length > 0)
                 return password;
             problems.Add($"{setting} names {path}, which is empty.");

@@ -82,7 +82,7 @@ internal static class StopCommands
         {
             (Everything, null) => null,
             (Everything, _) => "A stop of everything takes no name.",
-            (_, null) => $"The name of the {kind} is missing. Usage: coordination stop {kind} NAME",
+            (_, null) => $"The name of the {kind} is missing. Usage: {PrintedCommand.Of("stop", kind, "NAME")}",
             ("run" or "tree", _) when !RunReference.IsValid(name) => $"'{name}' is not a run id.",
             _ => null,
         };
@@ -111,10 +111,10 @@ internal static class StopCommands
     {
         var until = stopped.Stop.EndsAt is { } end ? $" It ends at {Output.When(end)}." : "";
         output.Line(
-            $"Stopped: {Covered(stopped.Stop)}. No new call that it covers will start.{until} To resume: coordination resume {stopped.Stop.Id}"
+            $"Stopped: {Covered(stopped.Stop)}. No new call that it covers will start.{until} To resume: {PrintedCommand.Of("resume", stopped.Stop.Id)}"
         );
         if (stopped.Stop.Covers.StartsWith("run:", StringComparison.Ordinal))
-            output.Line($"Its child runs continue. To stop them too: coordination stop tree {stopped.Stop.RunId}");
+            output.Line($"Its child runs continue. To stop them too: {PrintedCommand.Of("stop tree", stopped.Stop.RunId)}");
         if (stopped.Warning is { } warning)
             output.Line(warning);
         if (stopped.Calls.Count == 0)

@@ -163,7 +163,7 @@ internal sealed class AddTeamCommand
         if (secrets is { Database: null, Broker: null })
         {
             output.Note(
-                $"The passwords are unchanged and are not shown again. If they are lost, `coordination teams rotate {team.Name} ... > FILE` generates new ones."
+                $"The passwords are unchanged and are not shown again. If they are lost, `{PrintedCommand.Of("teams rotate", team.Name)} ... > FILE` generates new ones."
             );
         }
     }

@@ -79,7 +79,7 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
         {
             throw TeamChecks.Refusal(
                 $"The broker user {login} already exists and is not a team of this installation. "
-                    + $"Choose another team name, or delete the user if it is unused: rabbitmqctl delete_user '{login}'."
+                    + $"Choose another team name, or delete the user if it is unused: rabbitmqctl delete_user {ShellWord.Quoted(login)}"
             );
         }
         return CheckRoutesAsync([.. Lost(change), .. Gained(change)], cancellationToken);
@@ -231,7 +231,7 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
             {
                 throw TeamChecks.Refusal(
                     $"The user {administrator} in --management needs permissions to remove routes from the agents' exchanges and queues: "
-                        + $"rabbitmqctl set_permissions -p '{VirtualHost}' '{administrator}' '.*' '.*' '.*'.",
+                        + $"rabbitmqctl set_permissions -p {ShellWord.Quoted(VirtualHost)} {ShellWord.Quoted(administrator)} '.*' '.*' '.*'",
                     ExitCode.WrongCredentials
                 );
             }

@@ -6,8 +6,8 @@ namespace Coordination.Host.Teams;
 internal sealed class PrintedBroker(string virtualHost, string login) : TeamBroker
 {
     private readonly List<string> commands = [];
-    private readonly string user = Quoted(login);
-    private readonly string here = Quoted(virtualHost);
+    private readonly string user = ShellWord.Quoted(login);
+    private readonly string here = ShellWord.Quoted(virtualHost);
 
     public override IReadOnlyList<string> Commands => commands;
 
@@ -30,7 +30,7 @@ internal sealed class PrintedBroker(string virtualHost, string login) : TeamBrok
     public void GrantUnseen(Team team, BrokerCredential credential, bool onlyIfNew)
     {
         if (onlyIfNew && credential.Password is { } password)
-            commands.Add($"rabbitmqctl add_user {user} {Quoted(password)}");
+            commands.Add($"rabbitmqctl add_user {user} {Password(password)}");
         else
             SetCredential(credential);
         SetPermissions(team, closeConnections: true);
@@ -45,14 +45,15 @@ internal sealed class PrintedBroker(string virtualHost, string login) : TeamBrok
         return Task.CompletedTask;
     }
 
-    private static string Quoted(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    // Without the separator, rabbitmqctl reads a password that begins with a hyphen as an option.
+    private static string Password(string text) => (text.StartsWith('-') ? "-- " : "") + ShellWord.Quoted(text);
 
     private static string Unless(string condition, string command) =>
         $"if {condition}; then echo 'Skipped: the user has permissions in these other virtual hosts.'; false; else {command}; fi";
 
     private void SetCredential(BrokerCredential credential)
     {
-        var password = Quoted(credential.Password ?? RandomNumberGenerator.GetHexString(48, lowercase: true));
+        var password = Password(credential.Password ?? RandomNumberGenerator.GetHexString(48, lowercase: true));
         var then = credential.Password is null
             ? $"; rabbitmqctl clear_password {user}"
             : $" || rabbitmqctl change_password {user} {password}";
@@ -62,7 +63,8 @@ internal sealed class PrintedBroker(string virtualHost, string login) : TeamBrok
     private void SetPermissions(Team team, bool closeConnections)
     {
         var permissions = TeamUser.Of(team);
-        var set = $"rabbitmqctl set_permissions -p {here} {user} '{permissions.Configure}' '{permissions.Write}' '{permissions.Read}'";
+        var set =
+            $"rabbitmqctl set_permissions -p {here} {user} {ShellWord.Quoted(permissions.Configure)} {ShellWord.Quoted(permissions.Write)} {ShellWord.Quoted(permissions.Read)}";
         commands.Add(
             Unless($"! {VirtualHosts} | grep -qxF -e {here} && {IsUsedElsewhere}", closeConnections ? $"{set} && {CloseConnections}" : set)
         );
@@ -71,6 +73,6 @@ internal sealed class PrintedBroker(string virtualHost, string login) : TeamBrok
     private void RemoveStrayRoutes(IReadOnlyList<string> agentTypes)
     {
         if (agentTypes.Count > 0)
-            commands.Add($"rabbitmqctl eval {Quoted(StrayRoutes.RemovalExpression(virtualHost, agentTypes))}");
+            commands.Add($"rabbitmqctl eval {ShellWord.Quoted(StrayRoutes.RemovalExpression(virtualHost, agentTypes))}");
     }
 }

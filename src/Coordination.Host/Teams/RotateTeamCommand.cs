@@ -40,7 +40,9 @@ internal static class RotateTeamCommand
             );
         }
         if (!role.Exists)
-            throw TeamChecks.Refusal($"The role {team.Login} does not exist. `coordination teams add {team.Name}` creates it again.");
+            throw TeamChecks.Refusal(
+                $"The role {team.Login} does not exist. `{PrintedCommand.Of("teams add", team.Name)}` creates it again."
+            );
         TeamChecks.RequireRoleAdministration(role);
         var secrets = TeamSecrets.FromFiles(invocation) ?? TeamSecrets.Generate(invocation);
         if (broker.UsesCertificate)

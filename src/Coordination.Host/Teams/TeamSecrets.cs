@@ -56,7 +56,7 @@ internal sealed record TeamSecrets(BrokerCredential? Broker, string? Database, b
             var file = Path.Combine(folder, name);
             try
             {
-                return File.ReadAllText(file).TrimEnd('\r', '\n') is { Length: > 0 } password
+                return SecretFile.Read(file) is { Length: > 0 } password
                     ? password.Contains('\n', StringComparison.Ordinal)
                         ? throw new CommandFailure(ExitCode.Usage, $"{file} has several lines: it must contain only the {name} password.")
                         : password

@@ -45,9 +45,9 @@ internal sealed record TeamTarget(NpgsqlConnectionStringBuilder Connection, Brok
                     Nodes = [.. broker.Nodes.Select(node => node.Replace(":5672", ":5671", StringComparison.Ordinal))],
                 };
             }
-            yield return $"Coordination__Broker='{SettingsReader.WithPassword(broker)}'";
+            yield return $"Coordination__Broker={ShellWord.Quoted(SettingsReader.WithPassword(broker))}";
             if (password is null)
-                yield return $"Coordination__BrokerCertificateFile='{login}.pem'";
+                yield return $"Coordination__BrokerCertificateFile={ShellWord.Quoted(login + ".pem")}";
         }
         if (secrets.Database is not null)
         {
@@ -57,7 +57,7 @@ internal sealed record TeamTarget(NpgsqlConnectionStringBuilder Connection, Brok
                 Password = secrets.Database,
                 ApplicationName = null,
             };
-            yield return $"Coordination__Database='{database}'";
+            yield return $"Coordination__Database={ShellWord.Quoted(database.ConnectionString)}";
         }
     }
 }

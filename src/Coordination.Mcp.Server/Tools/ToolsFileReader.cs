@@ -7,16 +7,13 @@ namespace Coordination.Mcp.Server;
 internal static class ToolsFileReader
 {
     private const int MaxTools = 200;
-    private const int MaxBytes = 4 * 1024 * 1024;
     private static readonly Encoding Utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
     public static (IReadOnlyList<ServedTool> Tools, IReadOnlyList<string> Faults) Read(string file)
     {
         try
         {
-            if (new FileInfo(file) is { Exists: true, Length: > MaxBytes })
-                return ([], [$"{file} is larger than the limit of 4 MB."]);
-            var json = Utf8.GetBytes(File.ReadAllText(file, Utf8));
+            var json = Utf8.GetBytes(TextFile.Read(file, FileLimits.Tools, Utf8));
             var lines = new JsonLines(json);
             var problems = new List<Problem>();
             var tools = Read(JsonElement.Parse(json), problems);
@@ -35,6 +32,10 @@ internal static class ToolsFileReader
                 [],
                 [$"{file} is not in UTF-8: it has the byte 0x{Convert.ToHexString(foreign.BytesUnknown ?? [])}. Save it as UTF-8."]
             );
+        }
+        catch (FileTooLargeException large)
+        {
+            return ([], [large.Message]);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Store;
 
 namespace Coordination.Mcp;
 
@@ -6,7 +7,6 @@ namespace Coordination.Mcp;
 internal static class LockReader
 {
     public const int Version = 1;
-    public const int MaxBytes = 16 << 20;
 
     /// <exception cref="InvalidDataException">The file is missing, unreadable or invalid. The message names the file, the line and the cause.</exception>
     public static IReadOnlyList<ServerPin> Read(string path)
@@ -23,6 +23,10 @@ internal static class LockReader
         {
             throw new InvalidDataException($"{path} does not exist. Create it with `coordination mcp pin`.", error);
         }
+        catch (FileTooLargeException large)
+        {
+            throw new InvalidDataException(large.Message, large);
+        }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new InvalidDataException($"{path} cannot be read: {error.Message}", error);
@@ -32,17 +36,16 @@ internal static class LockReader
     private static byte[] Utf8Of(string path)
     {
         using var reader = new StreamReader(path, Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        if (!reader.BaseStream.CanSeek || reader.BaseStream.Length > MaxBytes)
+        if (!reader.BaseStream.CanSeek)
         {
-            throw new InvalidDataException($"a lock file must be a regular file of at most {MaxBytes >> 20} MB.");
+            throw new InvalidDataException($"a lock file must be a regular file of at most {FileLimits.McpLock} MB.");
         }
 
-        var buffer = new char[reader.BaseStream.Length];
-        var text = buffer.AsSpan(0, reader.ReadBlock(buffer));
+        var text = TextFile.Read(reader, path, FileLimits.McpLock);
         // The writer escapes both characters, so they can only come from bytes of another encoding.
-        return text.IndexOfAny('\uFFFD', '\0') is >= 0 and var at
-            ? throw new InvalidDataException($"line {text[..at].Count('\n') + 1}: the file is not in UTF-8. Save it as UTF-8.")
-            : Encoding.UTF8.GetBytes(buffer, 0, text.Length);
+        return text.AsSpan().IndexOfAny('\uFFFD', '\0') is >= 0 and var at
+            ? throw new InvalidDataException($"line {text.AsSpan(0, at).Count('\n') + 1}: the file is not in UTF-8. Save it as UTF-8.")
+            : Encoding.UTF8.GetBytes(text);
     }
 
     private static List<ServerPin> Servers(LockNode root)

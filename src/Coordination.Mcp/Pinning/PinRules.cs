@@ -25,7 +25,7 @@ internal static class PinRules
             : tool.Definition.ChangesTo(now) is [_, ..] changes
                 ? $"The tool has changed since it was pinned: {Text.Bounded(string.Join("; ", changes), 250)}"
             : null;
-        return difference is null ? null : $"{difference}. Review the change with `coordination mcp pin {server}`.";
+        return difference is null ? null : $"{difference}. Review the change with `{PrintedCommand.Of("mcp pin", server)}`.";
     }
 
     /// <summary>Takes over the server's definitions, and keeps every setting that a person can edit.</summary>

@@ -26,7 +26,7 @@ internal sealed class ServerAnnouncements(IServiceCollection services, IServiceP
                 var pin =
                     provider.GetKeyedService<PinnedServer>(name)?.Pin
                     ?? throw new InvalidOperationException(
-                        $"Agent '{agent.Type}' uses the MCP server '{name}', which is in no registered lock file. Pin it with `coordination mcp pin {name}`."
+                        $"Agent '{agent.Type}' uses the MCP server '{name}', which is in no registered lock file. Pin it with `{PrintedCommand.Of("mcp pin", name)}`."
                     );
                 var tools = pin.Included.ToDictionary(tool => tool.Name, tool => EnumNames.Of(tool.Class), StringComparer.Ordinal);
                 agent.Options.McpServers.Add(

@@ -93,7 +93,7 @@ public static class McpAgentContextExtensions
         {
             { IsExcluded: false } pin => pin,
             null => throw new PermanentFailure(
-                $"Tool '{tool}' of MCP server '{server.Name}' is not pinned{Nearest.Hint(tool, server.Pin.Included.Select(one => one.Name))}. If it is new, review it with `coordination mcp pin {server.Name}`.",
+                $"Tool '{tool}' of MCP server '{server.Name}' is not pinned{Nearest.Hint(tool, server.Pin.Included.Select(one => one.Name))}. If it is new, review it with `{PrintedCommand.Of("mcp pin", server.Name)}`.",
                 ReasonCode.AdmissionDenied
             ),
             _ => throw new PermanentFailure(

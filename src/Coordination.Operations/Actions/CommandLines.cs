@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 
 namespace Coordination.Operations;
@@ -6,14 +5,23 @@ namespace Coordination.Operations;
 /// <summary>What to type to do the same.</summary>
 internal static class CommandLines
 {
-    public static string? Of(OperationRequest request)
+    // A longer list has no command, because a shortened one would not do the same.
+    private const int MaxLetters = 200;
+
+    public static string? Of(OperationRequest request) => Build(request)?.ToString();
+
+    private static PrintedCommand? Build(OperationRequest request)
     {
         var given = request.Parameters;
         var reason = request.Reason is { Length: > 0 } why ? why : null;
         if (request.Select is { } select)
         {
             return request.Kind == OperationKind.LetterRetry && select.Group is null
-                ? $"coordination dead-letters retry{Option("reason", select.Reason)}{Option("type", select.Type)}{Option("run", select.Run?.ToString())}"
+                ? PrintedCommand
+                    .Of("dead-letters retry")
+                    .Option("reason", select.Reason)
+                    .Option("type", select.Type)
+                    .Option("run", select.Run)
                 : null;
         }
         if (request.Targets is not { Count: > 0 } targets)
@@ -21,25 +29,32 @@ internal static class CommandLines
         var target = targets[0];
         return request.Kind switch
         {
-            OperationKind.RunCancel when targets.Count == 1 =>
-                $"coordination runs cancel {target.Run}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
-            OperationKind.RunAgain when targets.Count == 1 =>
-                $"coordination runs again {target.Run}{Option("from", given.FromStep)}{string.Concat(given.Outputs?.Keys.Select(step => $" --output {Quoted(step)}=FILE") ?? [])}{Option("note", reason)}{(given.Force is true ? " --force" : "")}",
-            OperationKind.RunUndo => $"coordination runs undo {target.Run}{Option("note", reason)}",
-            OperationKind.RunAnswer =>
-                $"coordination runs answer {target.Run} {target.Step} {Quoted(target.Question)} {Quoted(Json(given.Answer))}",
-            OperationKind.EffectResolve =>
-                $"coordination effects resolve {target.Run} {target.Effect} {given.Verdict}{Option("result", Json(given.Result))}{Option("note", reason)}",
-            OperationKind.BallotAnswer =>
-                $"coordination ballots answer {target.Ballot} {Quoted(given.Option.ValueKind == JsonValueKind.String ? given.Option.GetString() : "none")}{Option("note", reason)}",
-            OperationKind.BallotReport => $"coordination ballots report {target.Ballot} {Quoted(given.Right)}",
-            OperationKind.TimerCancel when targets.Count == 1 => $"coordination timers cancel {target.Timer}",
-            OperationKind.TimerMove => $"coordination timers move {target.Timer} {given.DelaySeconds}",
-            OperationKind.LetterRetry => $"coordination dead-letters retry {Letters(targets)}",
-            OperationKind.LetterEdit => $"coordination dead-letters edit {target.Letter} --body FILE",
-            OperationKind.LetterDiscard => $"coordination dead-letters discard {Letters(targets)}{Option("because", reason)}",
-            OperationKind.BudgetRaise =>
-                $"coordination budgets raise {Quoted(target.Budget)}{Option("usd", given.Usd?.ToString(CultureInfo.InvariantCulture))}{Option("tokens", given.Tokens?.ToString(CultureInfo.InvariantCulture))}",
+            OperationKind.RunCancel when targets.Count == 1 => PrintedCommand
+                .Of("runs cancel", target.Run)
+                .Option("note", reason)
+                .Flag("force", given.Force is true),
+            OperationKind.RunAgain when targets.Count == 1 => Again(target, given)
+                .Option("note", reason)
+                .Flag("force", given.Force is true),
+            OperationKind.RunUndo => PrintedCommand.Of("runs undo", target.Run).Option("note", reason),
+            OperationKind.RunAnswer => PrintedCommand.Of("runs answer", target.Run, target.Step, target.Question, Json(given.Answer)),
+            OperationKind.EffectResolve => PrintedCommand
+                .Of("effects resolve", target.Run, target.Effect, given.Verdict)
+                .Option("result", Json(given.Result))
+                .Option("note", reason),
+            OperationKind.BallotAnswer => PrintedCommand
+                .Of("ballots answer", target.Ballot, given.Option.ValueKind == JsonValueKind.String ? given.Option.GetString() : "none")
+                .Option("note", reason),
+            OperationKind.BallotReport => PrintedCommand.Of("ballots report", target.Ballot, given.Right),
+            OperationKind.TimerCancel when targets.Count == 1 => PrintedCommand.Of("timers cancel", target.Timer),
+            OperationKind.TimerMove => PrintedCommand.Of("timers move", target.Timer, given.DelaySeconds),
+            OperationKind.LetterRetry => Letters("dead-letters retry", targets),
+            OperationKind.LetterEdit => PrintedCommand.Of("dead-letters edit", target.Letter).Option("body", "FILE"),
+            OperationKind.LetterDiscard => Letters("dead-letters discard", targets)?.Option("because", reason),
+            OperationKind.BudgetRaise => PrintedCommand
+                .Of("budgets raise", target.Budget)
+                .Option("usd", given.Usd)
+                .Option("tokens", given.Tokens),
             _ => null,
         };
     }
@@ -58,16 +73,16 @@ internal static class CommandLines
             _ => "nothing",
         };
 
-    private static string Letters(IReadOnlyList<OperationTarget> targets) =>
-        string.Join(' ', targets.Take(20).Select(target => target.Letter)) + (targets.Count > 20 ? " ..." : "");
+    private static PrintedCommand Again(OperationTarget target, OperationParameters given)
+    {
+        var command = PrintedCommand.Of("runs again", target.Run).Option("from", given.FromStep);
+        foreach (var step in given.Outputs?.Keys ?? [])
+            command.Option("output", $"{step}=FILE");
+        return command;
+    }
 
-    private static string Option(string name, string? value) => value is null ? "" : $" --{name} {Quoted(value)}";
+    private static PrintedCommand? Letters(string verbs, IReadOnlyList<OperationTarget> targets) =>
+        targets.Count > MaxLetters ? null : PrintedCommand.Of(verbs, [.. targets.Select(target => target.Letter)]);
 
     private static string? Json(JsonElement value) => value.ValueKind == JsonValueKind.Undefined ? null : value.GetRawText();
-
-    // For a POSIX shell: nothing inside single quotes means anything.
-    public static string Quoted(string? text) =>
-        text is { Length: > 0 } && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '/' or ':')
-            ? text
-            : $"'{(text ?? "").Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -16,7 +16,8 @@ internal static class BrokerCertificate
     {
         try
         {
-            using var read = X509Certificate2.CreateFromPemFile(file);
+            var pem = TextFile.Read(file, FileLimits.Secret);
+            using var read = X509Certificate2.CreateFromPem(pem, pem);
             // Windows cannot use a key that exists only in memory.
             return X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null);
         }

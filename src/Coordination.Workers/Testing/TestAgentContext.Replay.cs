@@ -32,10 +32,7 @@ public sealed partial class TestAgentContext
         ArgumentNullException.ThrowIfNull(stepId);
         try
         {
-            var run =
-                new FileInfo(path).Length <= RecordingFile.MaxFileBytes
-                    ? RecordingFile.Read(File.ReadAllText(path))
-                    : throw new InvalidDataException($"is not a run export: it is larger than {RecordingFile.MaxFileBytes >> 20} MB.");
+            var run = RecordingFile.Read(TextFile.Read(path, FileLimits.Export));
             var step =
                 run.Steps.FirstOrDefault(one => one.Id == stepId)
                 ?? throw new ArgumentException(
@@ -45,6 +42,10 @@ public sealed partial class TestAgentContext
             return step.Unavailable is { } cause
                 ? throw new ArgumentException($"Step '{stepId}' cannot be replayed: {cause}.", nameof(stepId))
                 : Load(run, step, withCheckpoints);
+        }
+        catch (FileTooLargeException large)
+        {
+            throw new InvalidDataException($"The file '{path}' is larger than the limit of {large.Megabytes} MB.", large);
         }
         catch (InvalidDataException refusal)
         {

@@ -59,7 +59,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 (
                     new BallotStory(opening, [.. record.Take(known)]),
                     lines.Count > MostLines
-                        ? $"The record has more than {MostLines} lines. Verify it with `coordination ballots verify {id}`."
+                        ? $"The record has more than {MostLines} lines. Verify it with `{PrintedCommand.Of("ballots verify", id)}`."
                         : BallotAudit.Faults(lines, last).FirstOrDefault()
                 )
         );

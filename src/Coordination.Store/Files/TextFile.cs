@@ -1,0 +1,54 @@
+using System.Text;
+
+namespace Coordination.Store;
+
+/// <summary>
+/// Reads a whole text, or throws <see cref="FileTooLargeException"/>. It checks a file's length first, and then counts characters,
+/// because a pipe or a device has no length and may never end.
+/// </summary>
+internal sealed class TextFile
+{
+    private readonly StringBuilder text = new();
+    private readonly char[] block = new char[8_192];
+    private readonly string name;
+    private readonly int megabytes;
+
+    private TextFile(TextReader reader, string name, int megabytes)
+    {
+        var length = reader is StreamReader { BaseStream: { CanSeek: true } stream } ? stream.Length : 0;
+        this.name = name;
+        this.megabytes = length > 0 ? megabytes : Math.Min(megabytes, FileLimits.Pipe);
+        Check(length);
+    }
+
+    /// <summary>A byte order mark overrides the encoding, which is UTF-8 by default.</summary>
+    public static string Read(string path, int megabytes, Encoding? encoding = null)
+    {
+        using var reader = new StreamReader(path, encoding ?? Encoding.UTF8);
+        return Read(reader, path, megabytes);
+    }
+
+    public static string Read(TextReader reader, string name, int megabytes)
+    {
+        var file = new TextFile(reader, name, megabytes);
+        while (reader.Read(file.block) is > 0 and var count)
+            file.Append(count);
+        return file.text.ToString();
+    }
+
+    public static async Task<string> ReadAsync(TextReader reader, string name, int megabytes, CancellationToken cancellationToken)
+    {
+        var file = new TextFile(reader, name, megabytes);
+        while (await reader.ReadAsync(file.block, cancellationToken).ConfigureAwait(false) is > 0 and var count)
+            file.Append(count);
+        return file.text.ToString();
+    }
+
+    private void Append(int count) => Check(text.Append(block, 0, count).Length);
+
+    private void Check(long size)
+    {
+        if (size > megabytes * 1_048_576L)
+            throw new FileTooLargeException(name, megabytes);
+    }
+}

@@ -1,0 +1,170 @@
+using System.CommandLine.Parsing;
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
+using Coordination.Host.Ballots;
+using Coordination.Host.Budgets;
+using Coordination.Host.CommandLine;
+using Coordination.Host.Runs;
+using Coordination.Host.Schedules;
+using Coordination.Host.Teams;
+using Coordination.Monitor;
+using Coordination.Workers;
+using Npgsql;
+
+namespace Coordination.Host.Tests;
+
+/// <summary>Real shells run the printed line with a stub, and the real parser reads the words that the stub received.</summary>
+public sealed class When_a_printed_command_is_pasted
+{
+    private const string Id = "0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55";
+    private static readonly Guid Run = Guid.Parse(Id);
+    private static readonly string[] Shells = ["sh", "bash"];
+
+    private static readonly string[] Awkward =
+    [
+        "plain-1",
+        "$(echo x)",
+        "`echo x`; echo y | cat",
+        "it's \"so\"  \\",
+        "* {a,b} $PWD !! #",
+        "~",
+        "--json",
+        "--",
+        "-h",
+        "/h",
+        "@notes",
+        "answer",
+        "e\u0301 日本 😀",
+        "-a\tb\r\n\u001b[2J\u202e1 %s \\n ')\"",
+        "line\n\n",
+    ];
+
+    [Fact]
+    public async Task The_id_of_a_question_arrives_unchanged()
+    {
+        foreach (var text in Awkward)
+        {
+            (await ValuesAsync(new QuestionRow(Run, "pay", $"effect:{text}:1").Command)).ShouldBe([Id, text, "VERDICT"]);
+            (await ValuesAsync(new QuestionRow(Run, "--cron", text).Command)).ShouldBe([Id, "--cron", text, "JSON"]);
+        }
+    }
+
+    [Fact]
+    public async Task The_id_of_a_budget_arrives_unchanged()
+    {
+        foreach (var text in Awkward)
+            (await ValuesAsync(BudgetSummary.RaiseCommand(text, usd: true, tokens: false))).ShouldBe([text, "N"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task The_values_of_an_operation_arrive_unchanged()
+    {
+        foreach (var text in Awkward)
+        {
+            var json = JsonSerializer.SerializeToElement(text);
+            var request = new OperationRequest
+            {
+                Kind = OperationKind.RunAnswer,
+                Targets =
+                [
+                    new OperationTarget
+                    {
+                        Run = Run,
+                        Ballot = Run,
+                        Step = text,
+                        Question = text,
+                        Effect = text,
+                    },
+                ],
+                Parameters = new OperationParameters
+                {
+                    Answer = json,
+                    Option = json,
+                    Verdict = text,
+                    FromStep = text,
+                },
+                Reason = text,
+            };
+
+            await CheckAsync(OperationKind.RunAnswer, Id, text, text, json.GetRawText());
+            await CheckAsync(OperationKind.EffectResolve, Id, text, text, text);
+            await CheckAsync(OperationKind.BallotAnswer, Id, text, text);
+            await CheckAsync(OperationKind.RunAgain, Id, text, text);
+
+            async Task CheckAsync(string kind, params string[] values) =>
+                (await ValuesAsync(CommandLines.Of(request with { Kind = kind })!)).ShouldBe(values, ignoreOrder: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_long_list_of_dead_letters_is_whole_or_has_no_command()
+    {
+        (await ValuesAsync(Retry(30)!)).Length.ShouldBe(30);
+        Retry(1_000).ShouldBeNull();
+
+        static string? Retry(int count) =>
+            CommandLines.Of(
+                new OperationRequest
+                {
+                    Kind = OperationKind.LetterRetry,
+                    Targets = [.. Enumerable.Range(1, count).Select(letter => new OperationTarget { Letter = letter })],
+                }
+            );
+    }
+
+    [Fact]
+    public async Task Each_option_of_a_ballot_has_its_own_command()
+    {
+        await using var printed = new StringWriter();
+        var ballot = Activator.CreateInstance<BallotInfo>() with { BallotId = Run, Status = "people", Options = Awkward };
+
+        BallotPrinter.Print(ballot, [], new Output(new Terminal(TextReader.Null, printed, printed), json: false));
+
+        var commands = printed.ToString().Split("answer with: ")[1..];
+        commands.Length.ShouldBe(Awkward.Length + 1);
+        foreach (var (command, option) in commands.Zip(Awkward.Append("none")))
+            (await ValuesAsync(command)).ShouldBe([Id, option]);
+    }
+
+    [Fact]
+    public async Task The_settings_of_a_team_keep_an_apostrophe()
+    {
+        var target = new TeamTarget(new NpgsqlConnectionStringBuilder { Database = "ann's" }, Broker: null);
+        var setting = target.SettingsOf("team", new TeamSecrets(Broker: null, "secret", AreGenerated: true)).Single();
+
+        var words = await WordsAsync($"{setting}; coordination \"$Coordination__Database\"");
+
+        new NpgsqlConnectionStringBuilder(words.Single()).Database.ShouldBe("ann's");
+    }
+
+    private static async Task<string[]> ValuesAsync(string command)
+    {
+        var root = CoordinationCommand.Build(new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null));
+        var parsed = root.Parse(SchedulesCommand.JoinMacros(await WordsAsync(command)));
+        parsed.UnmatchedTokens.ShouldBeEmpty(command);
+        return [.. parsed.Tokens.Where(token => token.Type == TokenType.Argument).Select(token => token.Value)];
+    }
+
+    private static async Task<string[]> WordsAsync(string command)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Needs a POSIX shell.");
+        var script = "coordination() { printf '%s\\0' \"$@\"; }\n" + Harmless.Of(command);
+        var outputs = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var shell in Shells)
+        {
+            using var process = Process.Start(
+                new ProcessStartInfo(shell, ["-c", script])
+                {
+                    UseShellExecute = false,
+                    RedirectStandardOutput = true,
+                    StandardOutputEncoding = Encoding.UTF8,
+                }
+            )!;
+            outputs.Add(await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken));
+            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+            process.ExitCode.ShouldBe(0, command);
+        }
+        return outputs.ShouldHaveSingleItem(command).Split('\0')[..^1];
+    }
+}
