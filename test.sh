@@ -15,7 +15,7 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 answers. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js and, except for --unit, Chromium, its fonts and Python's pika with apt-get if these are missing.
+Node.js, ShellCheck and, except for --unit, Chromium, its fonts and Python's pika with apt-get if these are missing.
 
   --all           every test except the long forms, in about half an hour; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
@@ -198,7 +198,11 @@ step() {
     say "$*: $((SECONDS - begun)) s"
 }
 
-check_format() { step tools dotnet tool restore; step format dotnet csharpier check .; }
+check_format() {
+    step tools dotnet tool restore
+    step format dotnet csharpier check .
+    step scripts shellcheck release.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh
+}
 compile() {
     step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true
     step build dotnet build Coordination.sln -c Release --no-restore -p:AheadOfTime=true
@@ -232,6 +236,7 @@ need_dotnet() {
 
 build() {
     install_node
+    command -v shellcheck >/dev/null || install_packages "install ShellCheck" shellcheck
     say "building"
     side_by_side check_format compile
     # The Release build has installed what the page needs, and checked its types.
