@@ -143,6 +143,13 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
               AND c.epoch = {of}.epoch AND c.state = 'open' AND c.owner IS NOT NULL)
             """;
 
+    /// <summary>Returns an SQL condition that locks the open claims of the step in the columns of the given table, or is false if it would have to wait.</summary>
+    public static string TryLock(SqlDialect sql, string of) =>
+        LockWaits.TryLock(
+            sql,
+            $"{sql.Table("step_claim")} c WHERE c.run_id = {of}.run_id AND c.step_id = {of}.step_id AND c.state = 'open'"
+        );
+
     /// <summary>Wakes the steps that wait for the key when the unit of work commits.</summary>
     public async ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
     {

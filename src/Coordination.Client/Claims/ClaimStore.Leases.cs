@@ -136,42 +136,35 @@ internal sealed partial class ClaimStore
         );
     }
 
-    /// <summary>
-    /// Renews the leases of running attempts. A claim that is missing from the result is lost. Claims that a journal append has locked are renewed
-    /// one by one: a transaction that waits for one lock and holds no other cannot block others.
-    /// </summary>
-    public async Task<IReadOnlyList<RenewedClaim>> RenewAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellationToken)
-    {
-        var renewed = new List<RenewedClaim>(await RenewAsync([.. ids], sql.ForUpdateSkipLocked, cancellationToken));
-        foreach (var held in ids.Except(renewed.Select(claim => claim.Id)).ToList())
-        {
-            renewed.AddRange(await RenewAsync([held], sql.ForUpdate, cancellationToken));
-        }
-
-        return renewed;
-    }
-
-    private async Task<IReadOnlyList<RenewedClaim>> RenewAsync(Guid[] ids, string locking, CancellationToken cancellationToken)
+    /// <summary>Renews the leases of running attempts without waiting. A claim that is missing from the result is locked or lost.</summary>
+    public async Task<IReadOnlyList<RenewedClaim>> RenewUnlockedAsync(Guid[] ids, CancellationToken cancellationToken)
     {
         await using var work = units.Create();
-        var renewed = await work.QueryAsync(
-            new Statement(
-                $"""
-                WITH ours AS MATERIALIZED (
-                  SELECT id FROM {table} WHERE {sql.AnyOf("id", "@ids")} AND state = 'open' AND owner = @owner {locking})
-                UPDATE {table} SET expires_at = {sql.NowPlus("@ttl")} WHERE id IN (SELECT id FROM ours)
-                RETURNING id, epoch, cancel_requested
-                """,
-                Owner,
-                Ttl,
-                ("ids", ids, ColumnKind.Uuid)
-            ),
-            row => new RenewedClaim(sql.ReadGuid(row, 0), row.GetInt64(1), row.GetBoolean(2)),
-            cancellationToken
-        );
+        var renewed = await work.QueryAsync(Renewal(ids, sql.ForUpdateSkipLocked), ReadRenewed, cancellationToken);
         await work.CommitAsync(cancellationToken);
         return renewed;
     }
+
+    /// <summary>
+    /// Renews one lease, and holds no other lock while it waits for the claim. The result is empty if the claim is lost, and null if it stayed locked.
+    /// </summary>
+    public Task<IReadOnlyList<RenewedClaim>?> TryRenewAsync(Guid id, TimeSpan wait, CancellationToken cancellationToken) =>
+        LockWaits.TryCommitAsync(units, Renewal([id], sql.ForUpdate), ReadRenewed, wait, cancellationToken);
+
+    private Statement Renewal(Guid[] ids, string locking) =>
+        new(
+            $"""
+            WITH ours AS MATERIALIZED (
+              SELECT id FROM {table} WHERE {sql.AnyOf("id", "@ids")} AND state = 'open' AND owner = @owner {locking})
+            UPDATE {table} SET expires_at = {sql.NowPlus("@ttl")} WHERE id IN (SELECT id FROM ours)
+            RETURNING id, epoch, cancel_requested
+            """,
+            Owner,
+            Ttl,
+            ("ids", ids, ColumnKind.Uuid)
+        );
+
+    private RenewedClaim ReadRenewed(DbDataReader row) => new(sql.ReadGuid(row, 0), row.GetInt64(1), row.GetBoolean(2));
 
     /// <summary>Reads the current deadlines of runs.</summary>
     public async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> DeadlinesAsync(Guid[] runs, CancellationToken cancellationToken)

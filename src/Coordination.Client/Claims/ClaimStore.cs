@@ -209,8 +209,9 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         units.ExecuteAsync(IfOwned(claim, $"owner = NULL, expires_at = {sql.Now}"), cancellationToken);
 
     /// <summary>Clears the owner of a claim that could not be renewed, but leaves its expiry. Does nothing after a takeover.</summary>
-    public Task<int> DisownAsync(StepClaim claim, CancellationToken cancellationToken) =>
-        units.ExecuteAsync(IfOwned(claim, "owner = NULL"), cancellationToken);
+    /// <returns>False if the claim stayed locked.</returns>
+    public async Task<bool> TryDisownAsync(StepClaim claim, TimeSpan wait, CancellationToken cancellationToken) =>
+        await LockWaits.TryCommitAsync(units, IfOwned(claim, "owner = NULL"), _ => true, wait, cancellationToken) is not null;
 
     private Statement IfOwned(StepClaim claim, string set) => Guarded(claim, set) with { ForMany = null, MustAffect = null };
 
@@ -253,7 +254,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
                 DELETE FROM {table} WHERE id IN (
                   SELECT id FROM {table} WHERE state = 'done' AND expires_at < (SELECT {sql.NowPlus(
                     "@keep"
-                )}) ORDER BY expires_at LIMIT @limit)
+                )}) ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
                 """,
                 ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64),
                 ("limit", limit, ColumnKind.Int32)

@@ -80,14 +80,18 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units, SpendLedger ledger)
         await work.CommitAsync(cancellationToken);
         return woken;
 
-        // The wake-up commits with the deletion. A step that is not suspended only replays once more.
+        // The wake-up commits with the deletion. A step that is not suspended only replays once more. A locked claim waits for a later pass.
         async Task<int> DeleteAsync(string condition, int most)
         {
             var steps = await work.QueryAsync(
                 new Statement(
                     $"""
                     DELETE FROM {waits} WHERE budget_id = @id AND (run_id, step_id) IN (
-                      SELECT run_id, step_id FROM {waits} w WHERE budget_id = @id AND ({condition}) ORDER BY since LIMIT {most} {sql.ForUpdateSkipLocked})
+                      SELECT run_id, step_id FROM {waits} w WHERE budget_id = @id AND CASE WHEN {condition} THEN {Attempts.TryLock(
+                        sql,
+                        "w"
+                    )} ELSE FALSE END
+                      ORDER BY since LIMIT {most} {sql.ForUpdateSkipLocked})
                     RETURNING run_id, step_id
                     """,
                     key,

@@ -39,11 +39,12 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         // Charges wait while their budgets are locked, so everything else is read first.
         var parents = await ParentsAsync(work, batch, cancellationToken);
         var chains = await ChainsAsync(work, [.. batch.Select(call => call.ChainId).Distinct()], cancellationToken);
+        var lockedRuns = await LockedRunsAsync(work, [.. batch.SelectMany(RunsOf).Distinct()], cancellationToken);
         var (now, locked) = await budgets.LockAsync(work, ids, cancellationToken, skipLocked);
         var blocked = skipLocked
             ? (await ExistingAsync(work, ids, cancellationToken)).Except(locked.Select(budget => budget.Id)).ToHashSet()
             : [];
-        var calls = batch.Where(call => !blocked.Overlaps(call.Budgets)).ToList();
+        var calls = batch.Where(call => !blocked.Overlaps(call.Budgets) && !RunsOf(call).Any(lockedRuns.Contains)).ToList();
         var paid = calls.FindAll(call => call.Spend.Calls > 0);
 
         var covered = calls
@@ -67,6 +68,31 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
             );
         await work.CommitAsync(cancellationToken);
         return batch.Count == Batch ? batch[^1].Id : null;
+
+        IEnumerable<Guid> RunsOf(Call call) => WithAncestors(call.RunId, parents).Append(call.ChainId);
+    }
+
+    /// <summary>Locks the costs of runs, and returns the runs whose costs another transaction has locked. Their calls wait for a later pass.</summary>
+    private ValueTask<IReadOnlyList<Guid>> LockedRunsAsync(IUnitOfWork work, Guid[] runs, CancellationToken cancellationToken)
+    {
+        var costs = $"SELECT run_id, scope FROM {sql.Table("run_cost")} WHERE {sql.AnyOf("run_id", "@runs")}";
+        return work.QueryAsync(
+            new Statement(
+                $"WITH unlocked AS MATERIALIZED ({costs} {sql.ForUpdateSkipLocked}) {costs} EXCEPT SELECT run_id, scope FROM unlocked",
+                ("runs", runs, ColumnKind.Uuid)
+            ),
+            row => sql.ReadGuid(row, 0),
+            cancellationToken
+        );
+    }
+
+    private static HashSet<Guid> WithAncestors(Guid run, Dictionary<Guid, Guid> parents)
+    {
+        var seen = new HashSet<Guid>();
+        // An id that is used again after its run's retention could close a cycle.
+        while (seen.Add(run))
+            run = parents.GetValueOrDefault(run, run);
+        return seen;
     }
 
     /// <summary>A call counts in the period in which it was charged or begun.</summary>
@@ -121,10 +147,9 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
         var totals = new Dictionary<Guid, Spend>();
         foreach (var run in calls.GroupBy(call => call.RunId))
         {
-            var (own, seen) = (Sum(run), new HashSet<Guid>());
+            var own = Sum(run);
             work.Execute(AddToRun(run.Key, "own", own));
-            // An id that is used again after its run's retention could close a cycle.
-            for (var id = run.Key; seen.Add(id); id = parents.GetValueOrDefault(id, id))
+            foreach (var id in WithAncestors(run.Key, parents))
                 totals[id] = totals.GetValueOrDefault(id, Spend.None).Plus(own);
         }
         foreach (var (id, total) in totals)

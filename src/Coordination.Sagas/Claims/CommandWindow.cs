@@ -8,6 +8,7 @@ namespace Coordination.Sagas.Claims;
 /// <summary>
 /// Limits in-flight commands to external workers, which do not store commands they cannot start and whose timeout starts on send. A type's window grows by one after a
 /// fast reply and halves after a slow one (AIMD). Other commands wait as delayed messages, and each reply releases the next.
+/// <see cref="CommandSweep"/> releases those that no reply will.
 /// </summary>
 internal sealed class CommandWindow(IUnitOfWorkFactory units)
 {
@@ -23,9 +24,6 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     // Window widths are per process, and each process sees only its share of the replies. A new process starts with the narrowest window.
     private readonly ConcurrentDictionary<string, int> widths = new(StringComparer.Ordinal);
 
-    // The agent types for which this process has held commands back.
-    private readonly ConcurrentDictionary<string, byte> holding = new(StringComparer.Ordinal);
-
     private readonly FairTurns turns = new();
 
     private Backlog Backlog => new(table, Id: "token", Age: "created_at", Indexed: "sent_at IS NULL", Open: "sent_at IS NULL", Due: "TRUE");
@@ -34,15 +32,40 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         field ??=
             $"{Backlog.Pick(sql)} UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (SELECT token FROM available) RETURNING token, {Backlog.Returning}";
 
+    /// <summary>
+    /// A condition that locks the row of the run <c>@run</c>. A decision takes it before the locks that runs share, so that it holds none of them while its run is blocked.
+    /// </summary>
+    private string LockRun => $"(SELECT count(*) FROM (SELECT 1 FROM {sql.Table("run")} WHERE run_id = @run {sql.ForUpdate}) AS own) >= 0";
+
+    /// <summary>Reads the agent types that have held commands.</summary>
+    public Task<IReadOnlyList<string>> HeldTypesAsync(CancellationToken cancellationToken) =>
+        units.QueryAsync(
+            new Statement($"SELECT DISTINCT agent_type FROM {table} WHERE sent_at IS NULL"),
+            row => row.GetString(0),
+            cancellationToken
+        );
+
+    /// <summary>Releases held commands until the narrowest window is full. Their replies release the rest.</summary>
+    public async ValueTask RefillAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
+    {
+        if (sql.OneAtATime(ExactLock) is { } turn)
+            await work.QueryAsync(turn, _ => true, cancellationToken);
+        await NextAsync(
+            work,
+            agentType,
+            Narrowest - await InFlightAsync(work, agentType, Guid.Empty, cancellationToken),
+            cancellationToken
+        );
+    }
+
     /// <summary>Releases all held commands of a type that turned out to use the library, whose workers store the commands they cannot start.</summary>
     public async ValueTask ReleaseAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
     {
-        if (!holding.TryRemove(agentType, out _))
-            return;
+        var lockMessage = LockWaits.TryLock(sql, $"{sql.Table("outbox")} o WHERE o.token = held.token");
         var all = new Statement(
             $"""
             UPDATE {table} SET sent_at = {sql.Now} WHERE token IN (
-              SELECT token FROM {table} WHERE agent_type = @type AND sent_at IS NULL {sql.ForUpdateSkipLocked})
+              SELECT token FROM {table} held WHERE agent_type = @type AND sent_at IS NULL AND {lockMessage} {sql.ForUpdateSkipLocked})
             RETURNING token
             """,
             ("type", agentType, ColumnKind.Text)
@@ -68,14 +91,12 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
         CancellationToken cancellationToken
     )
     {
-        var goes = await HasCapacityAsync(work, attempt.AgentType, cancellationToken) > 0;
+        var goes = await CapacityAsync(work, attempt, cancellationToken) > 0;
         if (goes && Width(attempt.AgentType) <= Exact && sql.OneAtATime(ExactLock) is { } turn)
         {
             await work.QueryAsync(turn, _ => true, cancellationToken);
-            goes = await HasCapacityAsync(work, attempt.AgentType, cancellationToken) > 0;
+            goes = await CapacityAsync(work, attempt, cancellationToken) > 0;
         }
-        if (!goes)
-            holding[attempt.AgentType] = 0;
         var token = TokenOf(attempt);
         work.Send(goes ? command : command with { Token = token, Delay = atMost, Ordered = false });
         work.Execute(
@@ -110,7 +131,7 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
             return default;
         if (poll.Until is not null)
             return poll with { State = AttemptState.Sent };
-        await NextAsync(work, attempt.AgentType, cancellationToken);
+        await NextAsync(work, attempt.AgentType, await CapacityAsync(work, attempt, cancellationToken), cancellationToken);
         return poll;
     }
 
@@ -133,7 +154,8 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
     {
         var took = await work.QueryAsync(
             new Statement(
-                $"DELETE FROM {table} WHERE token = @token AND sent_at IS NOT NULL RETURNING sent_at, time_ms",
+                $"DELETE FROM {table} WHERE token = @token AND sent_at IS NOT NULL AND {LockRun} RETURNING sent_at, time_ms",
+                ("run", attempt.RunId, ColumnKind.Uuid),
                 ("token", TokenOf(attempt), ColumnKind.Uuid)
             ),
             row => (now - sql.ReadTime(row, 0)).TotalMilliseconds / Math.Max(1, row.GetInt64(1)),
@@ -147,13 +169,13 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
             Narrowest,
             (_, width) => part < 0.5 ? Math.Min(width + 1, Widest) : Math.Max(width / 2, Narrowest)
         );
-        await NextAsync(work, attempt.AgentType, cancellationToken);
+        await NextAsync(work, attempt.AgentType, await CapacityAsync(work, attempt, cancellationToken), cancellationToken);
     }
 
-    /// <summary>Releases as many held commands as the window allows, in <see cref="FairTurns"/>.</summary>
-    private async ValueTask NextAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
+    /// <summary>Releases up to <paramref name="room"/> held commands, in <see cref="FairTurns"/>.</summary>
+    private async ValueTask NextAsync(IUnitOfWork work, string agentType, int room, CancellationToken cancellationToken)
     {
-        if (await HasCapacityAsync(work, agentType, cancellationToken) is > 0 and var room)
+        if (room > 0)
             Send(work, await turns.PickAsync(work, agentType, room, (LetGo, []), row => sql.ReadGuid(row, 0), cancellationToken));
     }
 
@@ -163,17 +185,24 @@ internal sealed class CommandWindow(IUnitOfWorkFactory units)
             work.MoveTimer(token, TimeSpan.Zero);
     }
 
-    private async ValueTask<int> HasCapacityAsync(IUnitOfWork work, string agentType, CancellationToken cancellationToken)
+    private async ValueTask<int> CapacityAsync(IUnitOfWork work, AttemptKey attempt, CancellationToken cancellationToken)
+    {
+        var inFlight = await InFlightAsync(work, attempt.AgentType, attempt.RunId, cancellationToken);
+        return Width(attempt.AgentType) - inFlight;
+    }
+
+    private async ValueTask<int> InFlightAsync(IUnitOfWork work, string agentType, Guid runId, CancellationToken cancellationToken)
     {
         var sent = await work.QueryAsync(
             new Statement(
-                $"SELECT count(*) FROM {table} WHERE agent_type = @type AND sent_at IS NOT NULL",
+                $"SELECT count(*) FROM {table} WHERE agent_type = @type AND sent_at IS NOT NULL AND {LockRun}",
+                ("run", runId, ColumnKind.Uuid),
                 ("type", agentType, ColumnKind.Text)
             ),
             row => row.GetInt64(0),
             cancellationToken
         );
-        return Width(agentType) - (int)sent[0];
+        return (int)sent[0];
     }
 
     private int Width(string agentType) => widths.GetValueOrDefault(agentType, Narrowest);

@@ -87,7 +87,12 @@ internal sealed partial class LockSweep(
             return;
         await using var work = units.Create();
         if (hasExpired)
-            work.Execute(new Statement($"DELETE FROM {table} WHERE granted_at IS NOT NULL AND closed_until <= (SELECT {sql.Now})"));
+            work.Execute(
+                new Statement(
+                    sql.DeleteSome(table, $"granted_at IS NOT NULL AND closed_until <= (SELECT {sql.Now})"),
+                    ("limit", int.MaxValue, ColumnKind.Int32)
+                )
+            );
         woken.ForEach(run => work.Send(LockWake.Of(envelopes, run.Id, run.Tenant)));
         await work.CommitAsync(cancellationToken);
     }

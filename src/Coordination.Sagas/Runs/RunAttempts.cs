@@ -161,9 +161,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         var without = new HashSet<string>(StringComparer.Ordinal);
         foreach (var type in over.Select(attempt => attempt.AgentType).Concat(ordered).Distinct(StringComparer.Ordinal))
         {
-            if (await attempts.AreClaimedAsync(work, type, cancellationToken, fresh: ordered.Contains(type)))
-                await window.ReleaseAsync(work, type, cancellationToken);
-            else
+            if (!await attempts.AreClaimedAsync(work, type, cancellationToken, fresh: ordered.Contains(type)))
                 without.Add(type);
         }
         return without;

@@ -45,6 +45,7 @@ public static class RunsRegistration
             services.GetRequiredService<TimeProvider>()
         ));
         builder.Services.AddSingleton<CommandWindow>();
+        builder.Services.AddHostedService<CommandSweep>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<KnownContracts>(services, settings.StrictSchemas));
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),

@@ -82,7 +82,7 @@ internal sealed partial class SpendKeeper : DetachedService
         {
             return await ledger.SettleAsync(after, skipLocked: false, cancellationToken);
         }
-        catch (System.Data.Common.DbException error) when (error.SqlState == "55P03")
+        catch (System.Data.Common.DbException error) when (LockWaits.IsTimeout(error))
         {
             // A session keeps a budget locked.
             return await ledger.SettleAsync(after, skipLocked: true, cancellationToken);

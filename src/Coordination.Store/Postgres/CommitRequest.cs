@@ -30,6 +30,12 @@ internal sealed class CommitRequest(CommitMember member, bool unhurried = false)
     /// <summary>The failure, if nothing was committed or the outcome is unknown.</summary>
     public Exception? Error { get; set; }
 
+    /// <summary>While this request waits for a locked row outside the lanes: the rest of its chain, starting with itself.</summary>
+    public IReadOnlyList<CommitRequest>? Blocked { get; set; }
+
+    /// <summary>How many of its separate commits ended in a lock timeout.</summary>
+    public int LockTimeouts { get; set; }
+
     /// <summary>Completes when the commit has ended, and throws <see cref="Error"/> if that is set.</summary>
     public Task Done => done.Task;
 

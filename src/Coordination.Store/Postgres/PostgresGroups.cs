@@ -9,9 +9,19 @@ namespace Coordination.Store;
 /// 2. The units commit in one batch, which is one transaction: inbox rows, merged statements of identical text, and outbox rows.
 /// 3. If anything fails (a duplicate, a version conflict, an invalid value), nothing is committed, and the group is bisected until
 ///    the failing unit is isolated. A bad message therefore never fails the other messages of its group.
+/// 4. A locked row fails a batch after a short wait. Its unit is isolated in the same way, and then waits outside the lanes.
 /// </summary>
 internal sealed class PostgresGroups
 {
+    /// <summary>After about 30 seconds, a blocked unit fails with a transient error, as after a command timeout.</summary>
+    private const int MostLockTimeouts = 60;
+
+    private static readonly Statement LaneWait = LockWaits.Limit(TimeSpan.FromMilliseconds(100));
+    private static readonly Statement BisectionWait = LockWaits.Limit(TimeSpan.FromMilliseconds(5));
+
+    /// <summary>A blocked unit gives up its connection and its own locks this often, so that blocked units take turns.</summary>
+    private static readonly Statement BlockedWait = LockWaits.Limit(TimeSpan.FromMilliseconds(500));
+
     private readonly PostgresConnections connections;
     private readonly PostgresStoreOptions options;
     private readonly Burst burst;
@@ -20,6 +30,7 @@ internal sealed class PostgresGroups
     {
         this.connections = connections;
         this.options = options;
+        BlockedTurns = new SemaphoreSlim(Math.Max(1, connections.Most / 4));
         // Complete the reads in one burst, so that the commits that follow them are batched too.
         Reads = new Gatherer<RowRequest>(
             options.CommitLanes,
@@ -50,6 +61,9 @@ internal sealed class PostgresGroups
     public Gatherer<CommitRequest> Unhurried { get; }
 
     public KeyedGate Rows { get; } = new();
+
+    /// <summary>Limits blocked units to a quarter of the pool, so that the lanes still get connections.</summary>
+    private SemaphoreSlim BlockedTurns { get; }
 
     /// <summary>Starts related items, such as messages that arrived together, in one <see cref="Burst"/>.</summary>
     public void Start<T>(IReadOnlyList<T> items, Action<T> start) => burst.Run(items, start);
@@ -133,21 +147,61 @@ internal sealed class PostgresGroups
     }
 
     private void Tell(IReadOnlyList<CommitRequest> group, IHoldable lane) =>
-        burst.Run([.. group.SelectMany(request => request.Take())], request => request.Complete(), lane);
+        burst.Run([.. group.SelectMany(request => UpToBlocked(request.Take()))], CompleteOrRetry, lane);
+
+    private static IEnumerable<CommitRequest> UpToBlocked(IReadOnlyList<CommitRequest> chain)
+    {
+        foreach (var request in chain)
+        {
+            yield return request;
+            if (request.Blocked is not null)
+            {
+                yield break;
+            }
+        }
+    }
+
+    private void CompleteOrRetry(CommitRequest request)
+    {
+        if (request.Blocked is { } chain)
+        {
+            request.Blocked = null;
+            _ = Detached.Run(() => RetryBlockedAsync(chain));
+        }
+        else
+        {
+            request.Complete();
+        }
+    }
+
+    private async Task RetryBlockedAsync(IReadOnlyList<CommitRequest> chain)
+    {
+        await BlockedTurns.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await OneByOneAsync(chain, BlockedWait).ConfigureAwait(false);
+        }
+        finally
+        {
+            BlockedTurns.Release();
+        }
+
+        burst.Run<CommitRequest>([.. UpToBlocked(chain)], CompleteOrRetry);
+    }
 
     private async Task CommitAsync(IReadOnlyList<CommitRequest> group)
     {
         IReadOnlyList<CommitRequest>[] chains = [.. group.Select(request => request.Take())];
         Failpoint.Hit(Failpoints.BeforeCommit);
-        if (chains is [[var alone]])
+        if (chains is [[_] alone])
         {
-            await AloneAsync(alone).ConfigureAwait(false);
+            await OneByOneAsync(alone, LaneWait).ConfigureAwait(false);
             return;
         }
 
         try
         {
-            await RunAsync(Members(chains)).ConfigureAwait(false);
+            await RunAsync(Members(chains), LaneWait).ConfigureAwait(false);
         }
         catch (Exception error) when (IsRefusal(error))
         {
@@ -174,7 +228,7 @@ internal sealed class PostgresGroups
             {
                 foreach (var chain in part)
                 {
-                    await OneByOneAsync(chain).ConfigureAwait(false);
+                    await OneByOneAsync(chain, BisectionWait).ConfigureAwait(false);
                 }
 
                 continue;
@@ -182,7 +236,7 @@ internal sealed class PostgresGroups
 
             try
             {
-                await RunAsync(Members(part)).ConfigureAwait(false);
+                await RunAsync(Members(part), BisectionWait).ConfigureAwait(false);
             }
             catch (Exception error) when (IsRefusal(error))
             {
@@ -225,7 +279,7 @@ internal sealed class PostgresGroups
         }
     }
 
-    private async Task OneByOneAsync(IReadOnlyList<CommitRequest> chain)
+    private async Task OneByOneAsync(IReadOnlyList<CommitRequest> chain, Statement lockWait)
     {
         var isBroken = false;
         foreach (var request in chain)
@@ -240,7 +294,14 @@ internal sealed class PostgresGroups
             }
 
             request.Member.Changes.Restore();
-            await AloneAsync(request).ConfigureAwait(false);
+            await AloneAsync(request, lockWait).ConfigureAwait(false);
+            if (LockWaits.IsTimeout(request.Error) && ++request.LockTimeouts < MostLockTimeouts)
+            {
+                request.Error = null;
+                request.Blocked = [.. chain.SkipWhile(earlier => earlier != request)];
+                return;
+            }
+
             isBroken = request.Error is not null || request.IsDuplicate;
         }
     }
@@ -251,7 +312,7 @@ internal sealed class PostgresGroups
     /// <summary>Checks whether the server ended the session (such as 57P01), possibly between its commit and its response.</summary>
     private static bool IsEndOfSession(PostgresException error) => error.InvariantSeverity is "FATAL" or "PANIC";
 
-    private async Task AloneAsync(CommitRequest request)
+    private async Task AloneAsync(CommitRequest request, Statement lockWait)
     {
         PostgresCommit? commit = null;
         try
@@ -260,6 +321,7 @@ internal sealed class PostgresGroups
                     [
                         [request.Member],
                     ],
+                    lockWait,
                     made => commit = made
                 )
                 .ConfigureAwait(false);
@@ -278,13 +340,18 @@ internal sealed class PostgresGroups
         }
     }
 
-    private async Task<PostgresCommit> RunAsync(IReadOnlyList<CommitMember[]> chains, Action<PostgresCommit>? made = null)
+    private async Task<PostgresCommit> RunAsync(
+        IReadOnlyList<CommitMember[]> chains,
+        Statement lockWait,
+        Action<PostgresCommit>? made = null
+    )
     {
         var connection = await connections.OpenAsync().ConfigureAwait(false);
         try
         {
             // A batch without BEGIN is a transaction of its own: two statements less.
             await using var batch = new NpgsqlBatch(connection);
+            batch.BatchCommands.Add(lockWait.ToBatchCommand());
             var commit = new PostgresCommit(batch, chains);
             made?.Invoke(commit);
             commit.Write(options.Grace);

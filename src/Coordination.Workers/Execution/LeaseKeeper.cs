@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Renews the leases of all running attempts of this process in one statement, after each third of the lease time. A claim that is missing from the
-/// result is lost. If renewals keep failing, each attempt's own lease timer stops it before another worker may take over.
+/// Renews the leases of all running attempts of this process in one statement, after each third of the lease time. Locked claims follow one by one, with a
+/// limited wait. If renewals keep failing, each attempt's own lease timer stops it before another worker may take over.
 /// </summary>
 internal sealed class LeaseKeeper(
     ClaimStore claims,
@@ -16,6 +16,7 @@ internal sealed class LeaseKeeper(
 ) : DetachedService
 {
     private long? failingSince;
+    private bool hasLockedClaims;
 
     /// <summary>How long renewals have been failing; null while they work.</summary>
     public TimeSpan? Failing => failingSince is { } since ? time.GetElapsedTime(since) : null;
@@ -25,7 +26,7 @@ internal sealed class LeaseKeeper(
         while (!stoppingToken.IsCancellationRequested)
         {
             // Retry sooner after a failure, because the leases keep expiring.
-            var calm = failingSince is null && running.GivenUp.IsEmpty;
+            var calm = failingSince is null && !hasLockedClaims && running.GivenUp.IsEmpty;
             await Task.Delay(calm ? options.LeaseTtl / 3 : options.LeaseTtl / 12, time, stoppingToken);
             await RenewAsync(stoppingToken);
             await DisownAsync(stoppingToken);
@@ -34,6 +35,7 @@ internal sealed class LeaseKeeper(
 
     internal async Task RenewAsync(CancellationToken cancellationToken)
     {
+        hasLockedClaims = false;
         var attempts = running.All.Where(attempt => attempt.Cause != StopCause.LeaseLost).ToList();
         if (attempts.Count == 0)
         {
@@ -44,13 +46,28 @@ internal sealed class LeaseKeeper(
         var askedAt = time.GetTimestamp();
         try
         {
-            var renewed = await claims.RenewAsync(attempts.ConvertAll(attempt => attempt.Claim.Id), cancellationToken);
-            failingSince = null;
-            var answers = renewed.ToDictionary(claim => (claim.Id, claim.Epoch));
-            foreach (var attempt in attempts)
+            var byClaim = attempts.ToLookup(attempt => attempt.Claim.Id);
+            Guid[] ids = [.. byClaim.Select(claim => claim.Key)];
+            var renewed = await claims.RenewUnlockedAsync(ids, cancellationToken);
+            foreach (var claim in renewed)
             {
-                Apply(attempt, answers, askedAt);
+                Apply(byClaim[claim.Id], [claim], askedAt);
             }
+
+            var missing = ids.Except(renewed.Select(claim => claim.Id)).ToList();
+            foreach (var id in missing)
+            {
+                if (await claims.TryRenewAsync(id, WaitForEach(missing.Count), cancellationToken) is { } answer)
+                {
+                    Apply(byClaim[id], answer, askedAt);
+                }
+                else
+                {
+                    hasLockedClaims = true;
+                }
+            }
+
+            failingSince = null;
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -65,9 +82,14 @@ internal sealed class LeaseKeeper(
     {
         try
         {
-            while (running.GivenUp.TryPeek(out var claim))
+            var count = running.GivenUp.Count;
+            for (var i = 0; i < count && running.GivenUp.TryPeek(out var claim); i++)
             {
-                await claims.DisownAsync(claim, cancellationToken);
+                if (!await claims.TryDisownAsync(claim, WaitForEach(count), cancellationToken))
+                {
+                    running.GivenUp.Enqueue(claim);
+                }
+
                 running.GivenUp.TryDequeue(out _);
             }
         }
@@ -77,18 +99,24 @@ internal sealed class LeaseKeeper(
         }
     }
 
-    private static void Apply(Attempt attempt, Dictionary<(Guid Id, long Epoch), RenewedClaim> answers, long askedAt)
-    {
-        if (!answers.TryGetValue((attempt.Claim.Id, attempt.Claim.Epoch), out var answer))
-        {
-            attempt.Stop(StopCause.LeaseLost);
-            return;
-        }
+    /// <summary>Locked claims share a twelfth of the lease time, so that the next renewal of the others is never late.</summary>
+    private TimeSpan WaitForEach(int count) => options.LeaseTtl / 12 / count;
 
-        attempt.Renewed(askedAt);
-        if (answer.CancelRequested)
+    private static void Apply(IEnumerable<Attempt> attempts, IReadOnlyList<RenewedClaim> answer, long askedAt)
+    {
+        foreach (var attempt in attempts)
         {
-            attempt.Stop(StopCause.CancelRequested);
+            if (answer is not [var claim] || claim.Epoch != attempt.Claim.Epoch)
+            {
+                attempt.Stop(StopCause.LeaseLost);
+                continue;
+            }
+
+            attempt.Renewed(askedAt);
+            if (claim.CancelRequested)
+            {
+                attempt.Stop(StopCause.CancelRequested);
+            }
         }
     }
 }

@@ -9,14 +9,18 @@ internal sealed class PausedSteps(ClaimStore claims, KnownStops stops)
     private const int First = 20;
     private const int Most = 5_000;
 
+    /// <summary>A wake-up skips locked claims and misses a suspension that commits late, so it is repeated after this many polls.</summary>
+    private const int PollsPerRepeat = 30;
+
     /// <summary>For this long after a stop ends, a step may still be suspended for it: its commit was in flight, or its process had stale stops.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromMinutes(2);
 
     private int ends;
+    private int quietPolls;
     private int next = First;
     private bool mayHoldMore = true;
 
-    /// <summary>Call this at every poll. It queries for paused steps only at startup and for a while after a stop has ended.</summary>
+    /// <summary>Call this at every poll. It queries for paused steps at startup, for a while after a stop has ended, and otherwise rarely.</summary>
     public async Task ReleaseAsync(CancellationToken cancellationToken)
     {
         await stops.RefreshAsync(KnownStops.Fresh, cancellationToken);
@@ -25,11 +29,12 @@ internal sealed class PausedSteps(ClaimStore claims, KnownStops stops)
             (ends, next, mayHoldMore) = (stops.Ends, First, true);
         }
 
-        if (!mayHoldMore && !stops.HasEndedSince(stops.ReadAt - Settling))
+        if (!mayHoldMore && !stops.HasEndedSince(stops.ReadAt - Settling) && ++quietPolls < PollsPerRepeat)
         {
             return;
         }
 
+        quietPolls = 0;
         mayHoldMore = await claims.WakeAsync(new WakeKey.Stop(Scope: null), next, cancellationToken) > 0;
         next = Math.Min(next * 2, Most);
     }

@@ -18,6 +18,7 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
     private static readonly TimeSpan LongestClose = TimeSpan.FromSeconds(2);
 
     private readonly FeedStore store = FeedStore.Of(units);
+    private readonly BlockedFeeds blocked = new(FeedStore.Of(units));
     private readonly Lock gate = new();
     private HashSet<AttemptFeed> waiting = [];
     private TaskCompletionSource hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -100,6 +101,7 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
     /// <summary>Returns false if a feed was locked by another process.</summary>
     private async Task<bool> WriteAsync(List<AttemptFeed> feeds)
     {
+        blocked.KeepOnly(feeds.Select(feed => feed.Claim.Id));
         var (batch, writes, characters, isAllWritten) = (new List<AttemptFeed>(), new List<FeedWrite>(), 0, true);
         foreach (var feed in feeds)
         {
@@ -117,7 +119,7 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
                 continue;
             }
 
-            var locked = writes.Count == 0 ? [] : await store.WriteAsync(writes, CancellationToken.None);
+            var locked = await blocked.WriteAsync(writes);
             foreach (var one in batch)
             {
                 var isLocked = locked.Contains(one.Claim.Id);

@@ -70,6 +70,17 @@ internal sealed class Fleet : IAsyncDisposable
         return worker;
     }
 
+    /// <summary>Starts a further host of runs, and returns its client.</summary>
+    public async Task<RunClient> AddHostAsync()
+    {
+        var other = Build(broker, database, builder => builder.Services.AddRunClient(), backbone => backbone.AddRuns());
+        workers.Add(other);
+        await other.StartAsync();
+        return other.Services.GetRequiredService<RunClient>();
+    }
+
+    public Task StopFirstHostAsync() => host.StopAsync();
+
     public Task<Guid> SubmitAsync(RunPlan plan) => Runs.SubmitAsync(plan);
 
     /// <summary>A program that stores its messages and ends: others send them, in whatever order they find them.</summary>

@@ -26,7 +26,7 @@ internal sealed class HeldCommits : IAsyncDisposable
         await held.holder.QueryAsync(new Statement($"SELECT pg_advisory_xact_lock({held.key})"), _ => 0);
         await units.ExecuteAsync(
             new Statement(
-                $"CREATE FUNCTION coordination.hold_{held.key}() RETURNS trigger LANGUAGE plpgsql AS "
+                $"CREATE FUNCTION coordination.hold_{held.key}() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0 AS "
                     + $"'BEGIN PERFORM pg_advisory_xact_lock_shared({held.key}); RETURN NULL; END'"
             )
         );

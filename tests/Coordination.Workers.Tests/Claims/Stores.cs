@@ -68,12 +68,13 @@ public sealed class Claims_on_PostgreSQL : ClaimContract
             );
 
         await HoldAsync(first);
-        var renewing = node.Get<ClaimStore>().RenewAsync(ids, ct);
+        (await node.Get<ClaimStore>().RenewUnlockedAsync(ids, ct)).ShouldHaveSingleItem().Id.ShouldBe(second);
+        var renewing = node.Get<ClaimStore>().TryRenewAsync(first, WorkerNode.Patience, ct);
         await Eventually.Until(async () => await WaitingAsync(node) == 1, WorkerNode.Patience, "the renewal to wait", ct);
         await HoldAsync(second);
         await journal.CommitAsync(ct);
 
-        (await renewing).Select(claim => claim.Id).Order().ShouldBe(ids);
+        (await renewing).ShouldNotBeNull().ShouldHaveSingleItem().Id.ShouldBe(first);
     }
 
     [Fact]

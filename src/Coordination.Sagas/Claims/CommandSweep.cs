@@ -1,0 +1,58 @@
+using Coordination.Persistence;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Sagas.Claims;
+
+/// <summary>
+/// Releases the held commands that no reply will release: their workers turned out to use the library, or their hold committed after the last reply. Each pass starts
+/// from the stored holds, so it also covers other hosts and rollbacks. While nothing is held, a pass is one read.
+/// </summary>
+internal sealed partial class CommandSweep(
+    IUnitOfWorkFactory units,
+    CommandWindow window,
+    Attempts attempts,
+    TimeProvider time,
+    ILogger<CommandSweep> logger
+) : DetachedService
+{
+    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Every, time);
+        var hasFailed = false;
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            try
+            {
+                foreach (var agentType in await window.HeldTypesAsync(stoppingToken))
+                    await ReleaseAsync(agentType, stoppingToken);
+                hasFailed = false;
+            }
+            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
+            {
+                // Other services report an unavailable or unmigrated database.
+                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+                    LogFailed(error);
+                hasFailed = true;
+            }
+            catch (Exception)
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task ReleaseAsync(string agentType, CancellationToken cancellationToken)
+    {
+        await using var work = units.Create(alone: true);
+        if (await attempts.AreClaimedAsync(work, agentType, cancellationToken, fresh: true))
+            await window.ReleaseAsync(work, agentType, cancellationToken);
+        else
+            await window.RefillAsync(work, agentType, cancellationToken);
+        await work.CommitAsync(cancellationToken);
+    }
+
+    [LoggerMessage(4135, LogLevel.Warning, "Held commands could not be released; the host tries again every second")]
+    private partial void LogFailed(Exception error);
+}
