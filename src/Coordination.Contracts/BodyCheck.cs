@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -253,7 +254,7 @@ internal sealed class BodyCheck
         {
             if (name is null)
             {
-                text.Append('[').Append(index).Append(']');
+                text.Append('[').Append(index.ToString(CultureInfo.InvariantCulture)).Append(']');
                 continue;
             }
 

@@ -8,5 +8,5 @@ namespace Coordination.Contracts;
 public sealed record ContractInfo(Type Type, string Name, int Major, int Minor)
 {
     /// <summary>Name and major on the wire, for example <c>run.submit.v1</c>.</summary>
-    public string Id => Name + ".v" + Major;
+    public string Id => $"{Name}.v{Major}";
 }

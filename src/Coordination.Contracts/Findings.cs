@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Coordination.Contracts.V1;
 
@@ -38,7 +39,7 @@ internal sealed class Findings(bool closedLists)
     {
         if (value < min || value > max)
         {
-            Fault(path, $"is {value} and must be {min} to {max}");
+            Fault(path, string.Format(CultureInfo.InvariantCulture, "is {0} and must be {1} to {2}", value, min, max));
         }
     }
 

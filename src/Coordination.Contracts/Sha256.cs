@@ -11,7 +11,7 @@ internal static class Sha256
         return Convert.ToHexStringLower(SHA256.HashData(bytes));
 #else
         using var sha = SHA256.Create();
-        return string.Concat(sha.ComputeHash(bytes).Select(b => b.ToString("x2")));
+        return string.Concat(sha.ComputeHash(bytes).Select(b => b.ToString("x2", System.Globalization.CultureInfo.InvariantCulture)));
 #endif
     }
 }

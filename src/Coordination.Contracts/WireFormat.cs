@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Coordination.Contracts;
 
 /// <summary>The text formats that occur in bodies and headers, as predicates.</summary>
@@ -37,7 +39,12 @@ internal static class WireFormat
     /// <inheritdoc cref="TryCount(string,int,out int)"/>
     public static bool TryCount(string value, long max, out long number)
     {
-        if (value.Length is >= 1 and <= 19 && value.All(c => c is >= '0' and <= '9') && long.TryParse(value, out number) && number <= max)
+        if (
+            value.Length is >= 1 and <= 19
+            && value.All(c => c is >= '0' and <= '9')
+            && long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out number)
+            && number <= max
+        )
         {
             return true;
         }

@@ -22,7 +22,7 @@ internal static class SqliteBinding
             DateTimeOffset time => MicrosecondsConverter.ToMicroseconds(time),
             byte[] bytes => bytes,
             Guid[] guids => "[" + string.Join(',', guids.Select(guid => $"\"{guid.ToString().ToUpperInvariant()}\"")) + "]",
-            long[] numbers => "[" + string.Join(',', numbers) + "]",
+            long[] numbers => "[" + string.Join(',', numbers.Select(number => $"{number}")) + "]",
             string[] texts => JsonSerializer.Serialize(texts, SqliteJson.Default.StringArray),
             Array => throw new ArgumentException($"@{parameter.Name}: only long[], Guid[] and string[] can be stored.", nameof(parameter)),
             var value => value,

@@ -32,6 +32,7 @@ public sealed class BallotClient
     /// <exception cref="ArgumentException">The request breaks a rule that applies to every ballot, or is larger than 256 KB.</exception>
     public async Task<Guid> OpenAsync(BallotRequest request, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(request);
         var message = new OpenBallot
         {
@@ -71,16 +72,18 @@ public sealed class BallotClient
         string? tenant = null,
         CancellationToken cancellationToken = default
     ) =>
-        SendAsync(
-            new AnswerBallot
-            {
-                BallotId = ballotId,
-                Option = option,
-                AnsweredBy = answeredBy,
-                Note = note,
-            },
-            tenant,
-            cancellationToken
+        CallerContext.Leave(() =>
+            SendAsync(
+                new AnswerBallot
+                {
+                    BallotId = ballotId,
+                    Option = option,
+                    AnsweredBy = answeredBy,
+                    Note = note,
+                },
+                tenant,
+                cancellationToken
+            )
         );
 
     /// <summary>Ends a ballot without a decision.</summary>
@@ -91,15 +94,17 @@ public sealed class BallotClient
         string? tenant = null,
         CancellationToken cancellationToken = default
     ) =>
-        SendAsync(
-            new CancelBallot
-            {
-                BallotId = ballotId,
-                RequestedBy = requestedBy,
-                Note = note,
-            },
-            tenant,
-            cancellationToken
+        CallerContext.Leave(() =>
+            SendAsync(
+                new CancelBallot
+                {
+                    BallotId = ballotId,
+                    RequestedBy = requestedBy,
+                    Note = note,
+                },
+                tenant,
+                cancellationToken
+            )
         );
 
     /// <summary>Reports afterwards which option was correct. The voters' track record counts in later ballots.</summary>
@@ -110,20 +115,22 @@ public sealed class BallotClient
         string? tenant = null,
         CancellationToken cancellationToken = default
     ) =>
-        SendAsync(
-            new ReportOutcome
-            {
-                BallotId = ballotId,
-                Right = right,
-                ReportedBy = reportedBy,
-            },
-            tenant,
-            cancellationToken
+        CallerContext.Leave(() =>
+            SendAsync(
+                new ReportOutcome
+                {
+                    BallotId = ballotId,
+                    Right = right,
+                    ReportedBy = reportedBy,
+                },
+                tenant,
+                cancellationToken
+            )
         );
 
     /// <summary>Returns the ballot's current state, or null if the ballot is not known yet.</summary>
     public Task<BallotInfo?> GetAsync(Guid ballotId, CancellationToken cancellationToken = default) =>
-        queries.FindAsync(ballotId, cancellationToken);
+        CallerContext.Leave(() => queries.FindAsync(ballotId, cancellationToken));
 
     /// <summary>Lists ballots, the most recently opened first.</summary>
     /// <param name="status">Filters by status: <c>voting</c>, <c>people</c> or <c>decided</c>. Null means all.</param>
@@ -135,16 +142,17 @@ public sealed class BallotClient
         Guid? runId = null,
         int limit = 50,
         CancellationToken cancellationToken = default
-    ) => queries.ListAsync(status, runId, limit, cancellationToken);
+    ) => CallerContext.Leave(() => queries.ListAsync(status, runId, limit, cancellationToken));
 
     /// <summary>Returns the ballot's full record, including votes and reasons. It is empty while the votes are sealed.</summary>
     public Task<IReadOnlyList<BallotLine>> RecordAsync(Guid ballotId, CancellationToken cancellationToken = default) =>
-        queries.RecordAsync(ballotId, cancellationToken);
+        CallerContext.Leave(() => queries.RecordAsync(ballotId, cancellationToken));
 
     /// <summary>Waits until the ballot is decided or refused.</summary>
     /// <exception cref="TimeoutException">The timeout elapsed first. The message gives the ballot's last status.</exception>
     public async Task<BallotInfo> WaitAsync(Guid ballotId, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         var started = time.GetTimestamp();
         for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
         {

@@ -37,6 +37,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(scope);
         var limit = BudgetArguments.Amounts(usd, tokens);
         if (!Enum.IsDefined(period) || !Enum.IsDefined(mode))
@@ -91,6 +92,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         await using var work = units.Create(alone: true);
         await RaiseAsync(work, id, by, usd, tokens, cancellationToken);
         await work.CommitAsync(cancellationToken);
@@ -115,32 +117,41 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
     }
 
     /// <summary>Removes a budget, so that its held steps resume without it. Returns false if there is none.</summary>
-    public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default) =>
-        await units.ExecuteAsync(
-            new Statement($"DELETE FROM {sql.Table("budget")} WHERE id = @id", ("id", id, ColumnKind.Text)),
-            cancellationToken
-        ) > 0;
+    public async Task<bool> RemoveAsync(string id, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await units.ExecuteAsync(
+                new Statement($"DELETE FROM {sql.Table("budget")} WHERE id = @id", ("id", id, ColumnKind.Text)),
+                cancellationToken
+            ) > 0;
+    }
 
     /// <summary>Returns a budget, or null if there is none.</summary>
-    public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default) =>
-        await ReadAsync("id = @id", ("id", id, ColumnKind.Text), cancellationToken) is [var budget] ? budget : null;
+    public async Task<BudgetInfo?> FindAsync(string id, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await ReadAsync("id = @id", ("id", id, ColumnKind.Text), cancellationToken) is [var budget] ? budget : null;
+    }
 
     /// <summary>Lists up to 1,000 budgets: those that hold steps, then the periodic ones, then those of runs that were used within a day.</summary>
     public Task<IReadOnlyList<BudgetInfo>> ListAsync(CancellationToken cancellationToken = default) =>
-        ReadAsync(
-            $"""
-            id IN (SELECT budget_id FROM {sql.Table("budget_wait")} UNION SELECT id FROM {sql.Table("budget")} WHERE period IS NOT NULL
-              UNION SELECT id FROM {sql.Table("budget")} WHERE changed_at > (SELECT {sql.NowPlus("@day")}))
-            """,
-            ("day", -(long)TimeSpan.FromDays(1).TotalMilliseconds, ColumnKind.Int64),
-            cancellationToken
+        CallerContext.Leave(() =>
+            ReadAsync(
+                $"""
+                id IN (SELECT budget_id FROM {sql.Table("budget_wait")} UNION SELECT id FROM {sql.Table("budget")} WHERE period IS NOT NULL
+                  UNION SELECT id FROM {sql.Table("budget")} WHERE changed_at > (SELECT {sql.NowPlus("@day")}))
+                """,
+                ("day", -(long)TimeSpan.FromDays(1).TotalMilliseconds, ColumnKind.Int64),
+                cancellationToken
+            )
         );
 
     /// <summary>Lists the runs to cancel in order to give up the work that a budget holds: the held runs, and the unfinished roots of their trees.</summary>
     public Task<IReadOnlyList<Guid>> HeldRunsAsync(string id, CancellationToken cancellationToken = default) =>
-        units.QueryAsync(
-            new Statement(
-                $"""
+        CallerContext.Leave(() =>
+            units.QueryAsync(
+                new Statement(
+                    $"""
                 SELECT run_id FROM {sql.Table("run")} WHERE ended_at IS NULL AND run_id IN (
                   SELECT run_id FROM {sql.Table("budget_wait")} WHERE budget_id = @id
                   UNION SELECT c.root_run_id FROM {sql.Table("budget_wait")} w JOIN {sql.Table(
@@ -148,10 +159,11 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
                 )} c ON c.run_id = w.run_id WHERE w.budget_id = @id)
                 ORDER BY accepted_at
                 """,
-                ("id", id, ColumnKind.Text)
-            ),
-            row => sql.ReadGuid(row, 0),
-            cancellationToken
+                    ("id", id, ColumnKind.Text)
+                ),
+                row => sql.ReadGuid(row, 0),
+                cancellationToken
+            )
         );
 
     private Task<IReadOnlyList<BudgetInfo>> ReadAsync(string condition, StatementParameter value, CancellationToken cancellationToken) =>

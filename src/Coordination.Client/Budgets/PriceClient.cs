@@ -15,6 +15,7 @@ public sealed class PriceClient(IUnitOfWorkFactory units)
     /// <exception cref="ArgumentException">A name or a price is invalid. Nothing was stored.</exception>
     public async Task SetAsync(IReadOnlyDictionary<string, ModelPrice> prices, string by, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(prices);
         BudgetArguments.Person(by);
         await using var work = units.Create(alone: true);
@@ -37,12 +38,15 @@ public sealed class PriceClient(IUnitOfWorkFactory units)
     }
 
     /// <summary>Returns all prices by model name, in lower case.</summary>
-    public async Task<IReadOnlyDictionary<string, ModelPrice>> ListAsync(CancellationToken cancellationToken = default) =>
-        (
+    public async Task<IReadOnlyDictionary<string, ModelPrice>> ListAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return (
             await units.QueryAsync(
                 new Statement($"SELECT model, price FROM {(sql.IsEmbedded ? "model_price" : "coordination.model_prices()")}"),
                 row => KeyValuePair.Create(row.GetString(0), JsonSerializer.Deserialize<ModelPrice>(row.GetString(1), StoredCommand.Json)!),
                 cancellationToken
             )
         ).ToDictionary(StringComparer.OrdinalIgnoreCase);
+    }
 }

@@ -29,34 +29,36 @@ public sealed class EffectClient
     )
     {
         var sql = units.Dialect;
-        return units.QueryAsync(
-            new Statement(
-                $"""
+        return CallerContext.Leave(() =>
+            units.QueryAsync(
+                new Statement(
+                    $"""
                 SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at FROM {sql.Table(
                     "effect"
                 )}
                 WHERE 1 = 1 {(runId is null ? "" : "AND run_id = @run")} {(status is null ? "" : "AND status = @status")}
                 ORDER BY changed_at DESC LIMIT @limit
                 """,
-                ("run", runId, ColumnKind.Uuid),
-                ("status", status, ColumnKind.Text),
-                ("limit", limit, ColumnKind.Int32)
-            ),
-            row => new EffectInfo
-            {
-                Key = row.GetString(0),
-                RunId = sql.ReadGuid(row, 1),
-                StepId = row.GetString(2),
-                Compensating = row.GetBoolean(3),
-                Tool = row.GetString(4),
-                Class = row.GetString(5),
-                Scope = row.GetString(6),
-                Status = row.GetString(7),
-                Calls = row.GetInt32(8),
-                CreatedAt = sql.ReadTime(row, 9),
-                ChangedAt = sql.ReadTime(row, 10),
-            },
-            cancellationToken
+                    ("run", runId, ColumnKind.Uuid),
+                    ("status", status, ColumnKind.Text),
+                    ("limit", limit, ColumnKind.Int32)
+                ),
+                row => new EffectInfo
+                {
+                    Key = row.GetString(0),
+                    RunId = sql.ReadGuid(row, 1),
+                    StepId = row.GetString(2),
+                    Compensating = row.GetBoolean(3),
+                    Tool = row.GetString(4),
+                    Class = row.GetString(5),
+                    Scope = row.GetString(6),
+                    Status = row.GetString(7),
+                    Calls = row.GetInt32(8),
+                    CreatedAt = sql.ReadTime(row, 9),
+                    ChangedAt = sql.ReadTime(row, 10),
+                },
+                cancellationToken
+            )
         );
     }
 
@@ -66,7 +68,10 @@ public sealed class EffectClient
         long after = 0,
         int limit = Page,
         CancellationToken cancellationToken = default
-    ) =>
+    )
+    {
+        await CallerContext.Leave();
+        return
         [
             .. (await journal.OfRunAsync(runId, after, limit, cancellationToken)).Select(r => new JournalLine(
                 r.Seq,
@@ -85,6 +90,7 @@ public sealed class EffectClient
                 r.CostMicroUsd
             )),
         ];
+    }
 
     /// <summary>
     /// Verifies a run's whole journal: no record is missing or changed, and each effect's row agrees with its records. The last check also detects records that were
@@ -93,6 +99,7 @@ public sealed class EffectClient
     /// <returns>The number of records and the first fault, which is null if the journal is intact.</returns>
     public async Task<(long Records, string? Fault)> VerifyAsync(Guid runId, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         var records = new List<JournalRecord>();
         await ReadOnAsync(records, runId, cancellationToken);
         for (var looks = 1; ; looks++)

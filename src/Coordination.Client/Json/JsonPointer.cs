@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 
 namespace Coordination.Client;
@@ -38,5 +39,7 @@ internal static class JsonPointer
     }
 
     private static int? Index(string token) =>
-        token.Length is > 0 and <= 9 && token.All(char.IsAsciiDigit) && (token[0] != '0' || token.Length == 1) ? int.Parse(token) : null;
+        token.Length is > 0 and <= 9 && token.All(char.IsAsciiDigit) && (token[0] != '0' || token.Length == 1)
+            ? int.Parse(token, CultureInfo.InvariantCulture)
+            : null;
 }

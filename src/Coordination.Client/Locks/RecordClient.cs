@@ -22,8 +22,11 @@ public sealed class RecordClient
     /// <param name="cancellationToken">Cancels.</param>
     /// <exception cref="ArgumentException">The name or the tenant is invalid.</exception>
     /// <exception cref="InvalidOperationException">The team of this login was not granted the name.</exception>
-    public async Task<RecordVersion?> GetAsync(string name, string? tenant = null, CancellationToken cancellationToken = default) =>
-        await HistoryAsync(name, limit: 1, before: null, tenant, cancellationToken) is [var current] ? current : null;
+    public async Task<RecordVersion?> GetAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await HistoryAsync(name, limit: 1, before: null, tenant, cancellationToken) is [var current] ? current : null;
+    }
 
     /// <summary>Returns the versions of a record, the newest first. Replaced versions are kept as long as ended runs.</summary>
     /// <param name="name">The record's name.</param>
@@ -41,6 +44,7 @@ public sealed class RecordClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxHistory);
         tenant = Checked(name, tenant);
@@ -74,6 +78,7 @@ public sealed class RecordClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         await using var work = units.Create();
         var version = await PutAsync(
             work,

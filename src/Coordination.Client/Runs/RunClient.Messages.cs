@@ -27,6 +27,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         MessageRules.CheckName(name);
         var json = MessageRules.JsonOf(payload);
         id = CurrentStep.Value switch

@@ -46,6 +46,7 @@ public sealed partial class RunClient
     /// </exception>
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options = null, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
         return await submissions.SubmitAsync(plan, options, cancellationToken);
     }
@@ -72,6 +73,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(transaction);
         DbConnection connection;
         try
@@ -95,6 +97,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(plan);
         return await submissions.SubmitInAsync(connection, plan, options, cancellationToken);
@@ -109,6 +112,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(context);
         // In a scope EF Core closes its connection between statements. Opening it enlists it again.
         await context.Database.OpenConnectionAsync(cancellationToken);
@@ -132,6 +136,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         var tenant = await queries.TenantAsync(runId, cancellationToken);
         await using var work = units.Create();
         // The cancellation must not overtake a submission that is still in transit.
@@ -145,6 +150,7 @@ public sealed partial class RunClient
     /// </summary>
     public async Task UndoAsync(Guid runId, string requestedBy, string? note = null, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         await PeopleRight.RequireAsync(units, cancellationToken);
         await using var work = units.Create();
         commands.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
@@ -165,6 +171,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(fromStep);
         if (
             await queries.TenantAsync(runId, cancellationToken) is not { } tenant
@@ -207,7 +214,7 @@ public sealed partial class RunClient
     /// <param name="runId">Filters by run. Null means all runs.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<IReadOnlyList<OpenQuestion>> GetQuestionsAsync(Guid? runId = null, CancellationToken cancellationToken = default) =>
-        queries.QuestionsAsync(runId, cancellationToken);
+        CallerContext.Leave(() => queries.QuestionsAsync(runId, cancellationToken));
 
     /// <summary>Answers a step's open question. A question about an effect in doubt can also be answered after the run has ended.</summary>
     /// <remarks>Only the first answer counts: the first that the run reads or, after the run has ended, the first that is committed.</remarks>
@@ -230,6 +237,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(questionId);
         ArgumentNullException.ThrowIfNull(answer);
         await PeopleRight.RequireAsync(units, cancellationToken);
@@ -265,19 +273,19 @@ public sealed partial class RunClient
 
     /// <summary>Returns the run's current state, or null if the run is not known yet.</summary>
     public Task<RunInfo?> GetAsync(Guid runId, CancellationToken cancellationToken = default) =>
-        results.FindAsync(runId, cancellationToken);
+        CallerContext.Leave(() => results.FindAsync(runId, cancellationToken));
 
     /// <summary>
     /// Returns the agent types that have registered, whether or not a worker is running now. A plan that names another type is rejected, so a program that starts
     /// together with its agents should poll this method before it submits.
     /// </summary>
     public Task<IReadOnlyList<string>> GetAgentTypesAsync(CancellationToken cancellationToken = default) =>
-        queries.AgentTypesAsync(cancellationToken);
+        CallerContext.Leave(() => queries.AgentTypesAsync(cancellationToken));
 
     /// <summary>Waits until the run is terminal. The end is detected within a few hundredths of a second.</summary>
     /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter. The message gives its state.</exception>
     public Task<RunInfo> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        results.WaitAsync(runId, timeout, cancellationToken);
+        CallerContext.Leave(() => results.WaitAsync(runId, timeout, cancellationToken));
 
     /// <summary>Submits a run, and executes a statement in the same commit.</summary>
     internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement alongside, CancellationToken cancellationToken) =>

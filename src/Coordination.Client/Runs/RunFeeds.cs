@@ -62,6 +62,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        await CallerContext.Leave();
         var (prefix, position) = (FeedCursor.PrefixOf(runId), cursor.Number);
         var (activeAt, seenAt) = (time.GetTimestamp(), time.GetTimestamp());
         while (!cursor.IsEnd)
@@ -117,6 +118,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
                         Text = withText ? happened.Text : null,
                         Name = withText || happened.Kind != FeedEventKind.Gap ? happened.Name : null,
                     };
+                    await CallerContext.Leave();
                 }
 
                 if (cursor.IsEnd)

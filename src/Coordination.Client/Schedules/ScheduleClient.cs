@@ -29,6 +29,7 @@ public sealed class ScheduleClient
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(options);
         var schedule = Schedule.Define(name, plan, options);
@@ -46,24 +47,35 @@ public sealed class ScheduleClient
     }
 
     /// <summary>Returns a schedule with its plan; null if there is none.</summary>
-    public async Task<ScheduleInfo?> GetAsync(string name, string? tenant = null, CancellationToken cancellationToken = default) =>
-        await store.FindAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), withPlan: true, cancellationToken);
+    public async Task<ScheduleInfo?> GetAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await store.FindAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), withPlan: true, cancellationToken);
+    }
 
     /// <summary>Returns the schedules of one tenant or, without one, of all tenants, ordered by tenant and name.</summary>
-    public async Task<IReadOnlyList<ScheduleInfo>> ListAsync(string? tenant = null, CancellationToken cancellationToken = default) =>
-        await store.ListAsync(tenant is null ? null : CurrentStep.TenantOf(tenant), cancellationToken);
+    public async Task<IReadOnlyList<ScheduleInfo>> ListAsync(string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await store.ListAsync(tenant is null ? null : CurrentStep.TenantOf(tenant), cancellationToken);
+    }
 
     /// <summary>Stops starting runs. Runs that have started continue.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
-    public async Task PauseAsync(string name, string? tenant = null, CancellationToken cancellationToken = default) =>
+    public async Task PauseAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
         Require(
             name,
             await store.SetPausedAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), paused: true, audit: null, cancellationToken)
         );
+    }
 
     /// <summary>Continues with the next occurrence. Those during the pause are neither started nor counted.</summary>
     /// <exception cref="ArgumentException">There is no such schedule, or this machine lacks its zone.</exception>
-    public async Task ResumeAsync(string name, string? tenant = null, CancellationToken cancellationToken = default) =>
+    public async Task ResumeAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
         Require(
             name,
             await store.SetPausedAsync(
@@ -74,6 +86,7 @@ public sealed class ScheduleClient
                 cancellationToken
             )
         );
+    }
 
     /// <summary>Submits an extra run, also while the schedule is paused. The next occurrence does not move.</summary>
     /// <returns>The run's id, for <see cref="RunClient.WaitAsync"/>.</returns>
@@ -81,6 +94,7 @@ public sealed class ScheduleClient
     /// <exception cref="InvalidOperationException">The schedule skips overlaps, and an earlier run has not ended.</exception>
     public async Task<Guid> RunNowAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         var runId = Guid.CreateVersion7();
         Require(
             name,
@@ -91,9 +105,12 @@ public sealed class ScheduleClient
 
     /// <summary>Deletes a schedule. Runs that have started continue.</summary>
     /// <returns>False if there was no such schedule.</returns>
-    public async Task<bool> DeleteAsync(string name, string? tenant = null, CancellationToken cancellationToken = default) =>
-        await store.DeleteAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), audit: null, cancellationToken)
-        != ScheduleChange.NotFound;
+    public async Task<bool> DeleteAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await store.DeleteAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), audit: null, cancellationToken)
+            != ScheduleChange.NotFound;
+    }
 
     private static void Require(string name, ScheduleChange change)
     {

@@ -39,7 +39,11 @@ public sealed class StopClient
         string? note = null,
         TimeSpan? length = null,
         CancellationToken cancellationToken = default
-    ) => (await StopAsync(Guid.CreateVersion7(), target, by, note, length, cancellationToken)).Stopped;
+    )
+    {
+        await CallerContext.Leave();
+        return (await StopAsync(Guid.CreateVersion7(), target, by, note, length, cancellationToken)).Stopped;
+    }
 
     /// <summary>Sets a stop under the caller's id. Repeating the request returns the first stop and reports that it is not new.</summary>
     /// <exception cref="StopIdTakenException">Another stop has the id.</exception>
@@ -116,12 +120,13 @@ public sealed class StopClient
             throw new ArgumentException("The name of the person who ends the stop must be 1 to 200 characters.", nameof(by));
         }
 
-        return store.EndAsync(stopId, by, cancellationToken);
+        return CallerContext.Leave(() => store.EndAsync(stopId, by, cancellationToken));
     }
 
     /// <summary>Lists the stops in force, the newest first. With <paramref name="ended"/>, lists the last 1,000 stops, including ended ones.</summary>
     public async Task<IReadOnlyList<FleetStop>> ListAsync(bool ended = false, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         var (now, stops) = await store.ReadAsync(cancellationToken);
         return ended ? stops : [.. stops.Where(stop => stop.IsInForce(now))];
     }

@@ -67,7 +67,8 @@ internal static class LetterOptions
     public static CommandFailure NotOpen(long id) => new(ExitCode.NotFound, $"There is no open dead letter {id}.");
 
     /// <summary>Ids as long as a person can read them, otherwise how many.</summary>
-    public static string Named(IReadOnlyList<long> ids) => ids.Count <= 20 ? string.Join(", ", ids) : $"{ids.Count} dead letters";
+    public static string Named(IReadOnlyList<long> ids) =>
+        ids.Count <= 20 ? string.Join(", ", ids.Select(id => $"{id}")) : $"{ids.Count} dead letters";
 
     internal static bool TryRate(string text, out double perSecond)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using System.Globalization;
 using Coordination.Host.Agents;
 using Coordination.Host.Backends;
 using Coordination.Host.Ballots;
@@ -70,6 +71,8 @@ internal static class CoordinationCommand
 
     public static async Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken cancellationToken)
     {
+        // The parser translates its messages and reads numbers by culture. The caller keeps its own culture, because this method is async.
+        CultureInfo.CurrentCulture = CultureInfo.CurrentUICulture = CultureInfo.InvariantCulture;
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = new ResponseFiles().TryRead };
         var arguments = Build(terminal).Parse(Schedules.SchedulesCommand.JoinMacros(args), parser);
         // What is wrong fits in a line; the whole help would hide it. Only who names no command needs the list of them.

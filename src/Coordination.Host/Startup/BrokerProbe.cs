@@ -1,3 +1,4 @@
+using System.Globalization;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
 using Coordination.Persistence;
@@ -33,7 +34,7 @@ internal static class BrokerProbe
             var colon = node.LastIndexOf(':');
             var host = node[..colon];
             var tls = new SslOption(host, enabled: address.Tls) { Certs = certificate is null ? null : [certificate] };
-            return new AmqpTcpEndpoint(host, int.Parse(node[(colon + 1)..]), tls);
+            return new AmqpTcpEndpoint(host, int.Parse(node[(colon + 1)..], CultureInfo.InvariantCulture), tls);
         });
         try
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Threading.Channels;
@@ -110,7 +111,11 @@ internal sealed class StdioTransport : IClientTransport, ITransport
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         End =
             output.Exception?.InnerException as ServerFault
-            ?? new ServerFault(exit.IsCompletedSuccessfully ? $"exited with code {await exit}" : "closed the connection");
+            ?? new ServerFault(
+                exit.IsCompletedSuccessfully
+                    ? "exited with code " + (await exit).ToString(CultureInfo.InvariantCulture)
+                    : "closed the connection"
+            );
         // The SDK delivers the responses in the channel before it fails the remaining requests.
         messages.Writer.TryComplete(End);
         await closing.CancelAsync();

@@ -79,7 +79,7 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
     )
     {
         if (look.Known is not (ActRun run, LightRerun rerun))
-            return $"{As}{await runs.SubmitAgainAsync(work, ((ActRun)look.Known!).RunId, viewer.Name, cancellationToken)}";
+            return As + await runs.SubmitAgainAsync(work, ((ActRun)look.Known!).RunId, viewer.Name, cancellationToken);
         await runs.SubmitAgainAsync(work, rerun, run.Tenant, cancellationToken);
         return $"{As}{rerun.Message.RunId}";
     }

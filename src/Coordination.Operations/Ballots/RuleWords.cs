@@ -20,7 +20,7 @@ internal static class RuleWords
                 : null,
             rule.ConfidenceFloor > 0 ? $"A vote with a confidence below {Percent(rule.ConfidenceFloor)} is an abstention." : null,
             opening.Panels.Length > 1
-                ? $"{string.Join(", then ", opening.Panels)} voters are asked; more are asked only if the earlier ones disagree."
+                ? $"{string.Join(", then ", opening.Panels.Select(size => $"{size}"))} voters are asked; more are asked only if the earlier ones disagree."
                 : null,
             opening.Policy.DebateRounds > 0
                 ? $"After a split there {(opening.Policy.DebateRounds == 1 ? "is 1 round" : $"are up to {opening.Policy.DebateRounds} rounds")} of debate."

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
@@ -51,7 +52,7 @@ internal sealed class LetterReads(Reads reads, GroupReads groups)
             [
                 ("alike", alike, ColumnKind.Text),
                 ("run", query.Run, ColumnKind.Uuid),
-                ("id", long.TryParse(id, out var last) ? last : 0, ColumnKind.Int64),
+                ("id", long.TryParse(id, CultureInfo.InvariantCulture, out var last) ? last : 0, ColumnKind.Int64),
                 ("reason", query.Reason, ColumnKind.Text),
                 ("type", query.Type, ColumnKind.Text),
                 ("words", words, ColumnKind.Text),

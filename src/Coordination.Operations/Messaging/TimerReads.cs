@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
@@ -89,7 +90,11 @@ internal sealed class TimerReads(Reads reads)
             Parameters =
                 at == ""
                     ? []
-                    : [("at", Cursor.Time(at), ColumnKind.Time), ("id", long.TryParse(id, out var last) ? last : 0, ColumnKind.Int64)],
+                    :
+                    [
+                        ("at", Cursor.Time(at), ColumnKind.Time),
+                        ("id", long.TryParse(id, CultureInfo.InvariantCulture, out var last) ? last : 0, ColumnKind.Int64),
+                    ],
             Read = Read,
             CursorOf = found => Cursor.Write(part, found.Row.DueAt, $"{found.Id}"),
         };

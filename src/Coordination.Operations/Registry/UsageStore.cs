@@ -122,7 +122,13 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
     {
         var current = (await Declarations.ReadAsync(queries, cancellationToken)).Values.SelectMany(type => type.Items).ToHashSet();
         var known = await DeclaredSinceAsync(queries, cancellationToken);
-        var changes = current.Except(known.Keys).Concat(known.Keys.Except(current)).Take(MaxChanges).Order().ToList();
+        var changes = current
+            .Except(known.Keys)
+            .Concat(known.Keys.Except(current))
+            .Take(MaxChanges)
+            .OrderBy(item => item.Kind, StringComparer.Ordinal)
+            .ThenBy(item => item.Name, StringComparer.Ordinal)
+            .ToList();
         if (changes.Count == 0)
             return;
         await using var work = units.Create(alone: true);

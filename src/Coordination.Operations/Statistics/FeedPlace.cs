@@ -28,7 +28,8 @@ internal sealed record FeedPlace(long Settled, long End, long[] Open)
         return now.Settled > near ? new FeedPlace(near, near, []) : now;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Settled}:{End}:{string.Join(',', Open)}");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Settled}:{End}:{string.Join(',', Open.Select(id => $"{id}"))}");
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

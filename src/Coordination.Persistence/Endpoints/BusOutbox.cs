@@ -26,6 +26,7 @@ public sealed class BusOutbox(IUnitOfWorkFactory units) : IAsyncDisposable
             return;
         }
 
+        await CallerContext.Leave();
         await unit.CommitAsync(cancellationToken).ConfigureAwait(false);
         work = null;
         await unit.DisposeAsync().ConfigureAwait(false);

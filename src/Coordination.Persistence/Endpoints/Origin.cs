@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using MassTransit;
 
@@ -26,7 +27,8 @@ internal sealed record Origin
 
     public static Origin Of(ReceiveContext context)
     {
-        string? Header(string name) => context.TransportHeaders.TryGetHeader(name, out var value) ? Convert.ToString(value) : null;
+        string? Header(string name) =>
+            context.TransportHeaders.TryGetHeader(name, out var value) ? Convert.ToString(value, CultureInfo.InvariantCulture) : null;
 
         var delivery = context.TryGetPayload<RabbitMqBasicConsumeContext>(out var found) ? found : null;
         var publisher =

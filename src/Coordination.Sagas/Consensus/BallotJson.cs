@@ -9,8 +9,10 @@ namespace Coordination.Sagas.Consensus;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     UseStringEnumConverter = true,
-    NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals
+    NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+    Converters = [typeof(OrdinalKeys<double>)]
 )]
+[JsonSerializable(typeof(IReadOnlyDictionary<string, double>))]
 [JsonSerializable(typeof(BallotRecord))]
 [JsonSerializable(typeof(BallotOpening))]
 [JsonSerializable(typeof(BallotState))]

@@ -38,6 +38,9 @@ internal static class LineDifference
             (JsonValueKind.Array, JsonValueKind.Array) => Enumerable
                 .Range(0, Math.Max(recorded.GetArrayLength(), byRules.GetArrayLength()))
                 .SelectMany(i => Of($"{path}[{i}]", At(recorded, i), At(byRules, i))),
+            (JsonValueKind.String, JsonValueKind.String)
+                when path.StartsWith("close.explanation[", StringComparison.Ordinal)
+                    && IsLocalized(recorded.GetString()!, byRules.GetString()!) => [],
             _ => AreSame(recorded, byRules) ? [] : [Said(path, recorded, byRules)],
         };
 
@@ -68,6 +71,16 @@ internal static class LineDifference
                 || Math.Abs(recorded.GetDouble() - byRules.GetDouble()) <= Weights.Tolerance,
             var (one, other) => one == other,
         };
+
+    // Releases up to 0.3 wrote explanations with the decimal separator of the host's culture: a comma, the Arabic separator or the Persian slash.
+    private static bool IsLocalized(string recorded, string byRules) =>
+        recorded.Length == byRules.Length
+        && Enumerable
+            .Range(0, byRules.Length)
+            .All(i => recorded[i] == byRules[i] || (recorded[i] is ',' or '\u066B' or '/' && IsDecimalPoint(byRules, i)));
+
+    private static bool IsDecimalPoint(string text, int i) =>
+        i > 0 && text.AsSpan(i - 1) is [>= '0' and <= '9', '.', >= '0' and <= '9', ..];
 
     private static string Said(string path, JsonElement? recorded, JsonElement? byRules) =>
         string.Create(CultureInfo.InvariantCulture, $"{path} is {Shown(recorded)}; the rules would have written {Shown(byRules)}");

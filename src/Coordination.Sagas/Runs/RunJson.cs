@@ -15,8 +15,10 @@ namespace Coordination.Sagas.Runs;
         typeof(RunJson.KebabStepStatus),
         typeof(RunJson.KebabCompensationState),
         typeof(RunJson.KebabPivotState),
+        typeof(Consensus.OrdinalKeys<JsonElement>),
     ]
 )]
+[JsonSerializable(typeof(IReadOnlyDictionary<string, JsonElement>))]
 [JsonSerializable(typeof(RunPlan))]
 [JsonSerializable(typeof(RunState))]
 [JsonSerializable(typeof(RunEnding))]

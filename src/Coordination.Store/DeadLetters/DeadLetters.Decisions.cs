@@ -13,6 +13,7 @@ internal sealed partial class DeadLetters
 
     public async Task<bool> RetryAsync(long id, string by, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         if (await FindAsync(id, cancellationToken) is not { State: LetterState.Open } letter)
         {
             return false;
@@ -71,6 +72,7 @@ internal sealed partial class DeadLetters
     /// <summary>Creates a version with a new body inside a unit of work. Returns null if the dead letter is no longer open.</summary>
     public async Task<long?> EditAsync(IUnitOfWork work, long id, byte[] body, string by, CancellationToken cancellationToken)
     {
+        await CallerContext.Leave();
         var settled = await work.QueryAsync(
             Settle(id, LetterState.Superseded, by, because: null, "RETURNING id"),
             reader => reader.GetInt64(0),
@@ -100,6 +102,7 @@ internal sealed partial class DeadLetters
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         if (await FindAsync(id, cancellationToken) is not { State: LetterState.Open } letter)
         {
             return null;
@@ -115,8 +118,11 @@ internal sealed partial class DeadLetters
         return edited is not null && await IsCommittedAsync(work, cancellationToken) ? new LetterEdit(edited, []) : null;
     }
 
-    public async Task<bool> DiscardAsync(long id, string because, string by, CancellationToken cancellationToken = default) =>
-        await units.ExecuteAsync(Settle(id, LetterState.Discarded, by, because), cancellationToken) > 0;
+    public async Task<bool> DiscardAsync(long id, string because, string by, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.Leave();
+        return await units.ExecuteAsync(Settle(id, LetterState.Discarded, by, because), cancellationToken) > 0;
+    }
 
     private Statement Settle(long id, string state, string by, string? because, string returning = "") =>
         new(

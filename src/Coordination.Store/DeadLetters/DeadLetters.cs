@@ -14,6 +14,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
 
     public async Task ParkAsync(ParkedMessage message, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         await using var work = units.Create(alone: true);
         var past = await PastAsync(work, message, cancellationToken);
         var failures = past.Failures.Then([.. message.Failures.Select(fresh => Dated(fresh, past.Now))]);
@@ -32,17 +33,22 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
     }
 
     public Task<IReadOnlyList<DeadLetter>> ListAsync(LetterFilter filter, int limit, CancellationToken cancellationToken = default) =>
-        units.QueryAsync(
-            Filtered($"id, {Own}, {writer}, {StoredMessage.Columns}", filter, "ORDER BY id DESC LIMIT @limit", limit),
-            Read,
-            cancellationToken
+        CallerContext.Leave(() =>
+            units.QueryAsync(
+                Filtered($"id, {Own}, {writer}, {StoredMessage.Columns}", filter, "ORDER BY id DESC LIMIT @limit", limit),
+                Read,
+                cancellationToken
+            )
         );
 
     public Task<IReadOnlyList<long>> IdsAsync(LetterFilter filter, int limit, CancellationToken cancellationToken = default) =>
-        units.QueryAsync(Filtered("id", filter, "ORDER BY id LIMIT @limit", limit), reader => reader.GetInt64(0), cancellationToken);
+        CallerContext.Leave(() =>
+            units.QueryAsync(Filtered("id", filter, "ORDER BY id LIMIT @limit", limit), reader => reader.GetInt64(0), cancellationToken)
+        );
 
     public async Task<DeadLetter?> FindAsync(long id, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         var rows = await units.QueryAsync(
             new Statement($"SELECT id, {Own}, {writer}, {StoredMessage.Columns} FROM {table} WHERE id = @id", ("id", id, ColumnKind.Int64)),
             Read,
@@ -53,6 +59,7 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
 
     public async Task<int> CountRedeliveryAsync(InboxKey key, CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         StatementParameter[] keys = [("consumer_id", key.ConsumerId, ColumnKind.Uuid), ("message_id", key.MessageId, ColumnKind.Uuid)];
         await using var work = units.Create(alone: true);
         // The upsert locks the row, so that the list can be read and written back.

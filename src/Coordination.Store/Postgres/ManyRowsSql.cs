@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -73,7 +74,7 @@ internal sealed partial record ManyRowsSql(string Text, IReadOnlyList<StatementP
         var (numbers, names) = (new StringBuilder(), new StringBuilder());
         for (var i = 0; i < statement.Parameters.Length; i++)
         {
-            numbers.Append(i == 0 ? "$" : ", $").Append(i + 1);
+            numbers.Append(i == 0 ? "$" : ", $").Append(CultureInfo.InvariantCulture, $"{i + 1}");
             names.Append(i == 0 ? "\"" : ", \"").Append(statement.Parameters[i].Name).Append('"');
         }
 

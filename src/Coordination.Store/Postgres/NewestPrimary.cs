@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using Npgsql;
 
@@ -43,7 +44,9 @@ internal sealed class NewestPrimary
                     // An IPv6 address contains colons, so its port follows the closing bracket.
                     var colon = host.LastIndexOf(':');
                     var hasPort = colon > 0 && (host[colon - 1] == ']' || host.IndexOf(':', StringComparison.Ordinal) == colon);
-                    (one.Host, one.Port) = hasPort ? (host[..colon], int.Parse(host[(colon + 1)..])) : (host, settings.Port);
+                    (one.Host, one.Port) = hasPort
+                        ? (host[..colon], int.Parse(host[(colon + 1)..], CultureInfo.InvariantCulture))
+                        : (host, settings.Port);
                     return one.ConnectionString;
                 }),
         ];

@@ -105,6 +105,7 @@ public sealed class SchemaMigrator
     /// <summary>Throws <see cref="SchemaOutdatedException"/> when a migration is missing: a host calls it before it does anything.</summary>
     public async Task EnsureCurrentAsync(CancellationToken cancellationToken = default)
     {
+        await CallerContext.Leave();
         if (await Detached.Run(() => MissingMigrationsAsync(cancellationToken)) is { Count: > 0 } pending)
         {
             throw new SchemaOutdatedException(database.Name, pending);

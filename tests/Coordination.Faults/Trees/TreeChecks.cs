@@ -36,7 +36,7 @@ public static class TreeChecks
                     yield return new Violation("I-2", $"run {submission.RunId} was accepted and there is no trace of it");
                 }
             }
-            else if (!called[submission.RunId].Order().SequenceEqual(expected))
+            else if (!called[submission.RunId].Order(StringComparer.Ordinal).SequenceEqual(expected))
             {
                 yield return new Violation("BKP-05", $"run {submission.RunId} has called {string.Join(", ", called[submission.RunId])}");
             }

@@ -298,7 +298,7 @@ public abstract partial class HostedBallots
                 view,
                 ballot,
                 "*",
-                r => string.Join("|", Enumerable.Range(0, r.FieldCount).Select(i => r.IsDBNull(i) ? "" : Convert.ToString(r.GetValue(i))))
+                r => string.Join("|", Enumerable.Range(0, r.FieldCount).Select(i => r.IsDBNull(i) ? "" : $"{r.GetValue(i)}"))
             );
             text += string.Join("\n", rows);
         }

@@ -55,9 +55,8 @@ public sealed class A_cron_expression
     }
 
     [Fact]
-    public void Finds_its_zone_with_invariant_globalization()
+    public void Finds_its_zone_by_its_IANA_name()
     {
-        (AppContext.TryGetSwitch("System.Globalization.Invariant", out var isInvariant) && isInvariant).ShouldBeTrue();
         Next("0 9 * * *", "Asia/Kolkata", "2027-01-02T00:00Z").ShouldStartWith("01-02 09:00+05:30");
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Globalization;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
@@ -140,7 +141,9 @@ internal static class RunTimeline
     private static TimeSpan Waited(RunEvent entry) => Milliseconds(entry, "waitedMs");
 
     private static TimeSpan Milliseconds(RunEvent entry, string name) =>
-        long.TryParse(entry.Detail.GetValueOrDefault(name), out var value) ? TimeSpan.FromMilliseconds(value) : TimeSpan.Zero;
+        long.TryParse(entry.Detail.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var value)
+            ? TimeSpan.FromMilliseconds(value)
+            : TimeSpan.Zero;
 
     /// <summary>What is over of the work; of a step that only waited, of its waits.</summary>
     public static long Took(IReadOnlyList<TimelineBar> bars) =>
