@@ -33,6 +33,7 @@ internal static class TimerWords
                 RunTimerKind.Timeout or RunTimerKind.Look => Checks,
                 RunTimerKind.Start => "Start times",
                 RunTimerKind.Retry => "Retries",
+                RunTimerKind.Hold => "Hold limits of locks",
                 RunTimerKind.Question => "Questions to people",
                 _ => "Cancellation and compensation",
             },
@@ -52,6 +53,7 @@ internal static class TimerWords
             RunTimerKind.Timeout => $"next check on attempt {attempt} of step {stepId}",
             RunTimerKind.Retry => $"next attempt of step {stepId}, after attempt {attempt}",
             RunTimerKind.Question => $"end of the wait for an answer at step {stepId}",
+            RunTimerKind.Hold => stepId is null ? "hold limit of the run's locks" : $"hold limit of the locks of step {stepId}",
             _ => $"timer {kind ?? "of an unknown kind"}",
         };
 }

@@ -30,6 +30,9 @@ internal sealed record LockHold
     /// <summary>The end of the hold limit.</summary>
     public DateTimeOffset? EndsAt { get; init; }
 
+    /// <summary>When the hold limit last started again.</summary>
+    public DateTimeOffset? RenewedAt { get; init; }
+
     /// <summary>The first attempt after the grant. Only this one can be withdrawn with its locks, because a later one relies on what its predecessors have read.</summary>
     public int FirstAttempt { get; init; }
 

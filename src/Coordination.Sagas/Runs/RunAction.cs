@@ -92,6 +92,9 @@ public sealed record Decision
 
     /// <summary>Whether the decision depends on child runs that the context lacked. It may differ once they are loaded.</summary>
     internal bool NeedsChildren { get; init; }
+
+    /// <summary>The journals that the decision depends on and that the context lacked.</summary>
+    internal IReadOnlyCollection<JournalKey> NeededJournals { get; init; } = [];
 }
 
 /// <summary>What a decision may know besides state and message.</summary>
@@ -103,6 +106,12 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
 {
     /// <summary>The state of the attempt whose timer fired.</summary>
     internal AttemptPoll Poll { get; init; }
+
+    /// <summary>The effects of the steps that this decision ends without a result.</summary>
+    internal ImmutableDictionary<JournalKey, StepEffects> Journals { get; init; } = ImmutableDictionary<JournalKey, StepEffects>.Empty;
+
+    /// <summary>The verdict on the hold whose timer fired.</summary>
+    internal HoldVerdict HoldLimit { get; init; }
 
     /// <summary>The child runs; null if they were not loaded.</summary>
     internal IReadOnlyList<ChildRun>? Called { get; init; }

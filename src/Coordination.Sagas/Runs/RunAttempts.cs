@@ -31,6 +31,11 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         // An operator can fire a timer early, which removes it from the pending ones.
         if (at > known.Now + MostEarly && await store.IsPendingAsync(work, timer.Token(run.RunId), cancellationToken))
             return known with { IsNotDue = true };
+        if (kind == RunTimerKind.Hold && at <= known.Now + MostEarly)
+        {
+            var hold = due.StepId is { } holder ? run[holder].Locks! : run.Locks!.Hold!;
+            return known with { HoldLimit = await store.HoldLimits.CheckAsync(work, tenant, hold, known, cancellationToken) };
+        }
         var sent = kind switch
         {
             RunTimerKind.Timeout => run[due.StepId!],
@@ -104,6 +109,24 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
                 withdrawn.Add(stop.Key);
         }
         return withdrawn;
+    }
+
+    /// <summary>Adds the journals that a decision needs to its context.</summary>
+    public async ValueTask<RunContext> WithJournalsAsync(
+        IUnitOfWork work,
+        Decision decision,
+        RunContext known,
+        CancellationToken cancellationToken
+    )
+    {
+        var journals = known.Journals;
+        var hasEffects = await store.Tables.HasAsync(work, "effect", cancellationToken);
+        foreach (var step in decision.NeededJournals)
+            journals = journals.Add(
+                step,
+                hasEffects ? await attempts.EffectsAsync(work, decision.Next.RunId, step, cancellationToken) : StepEffects.None
+            );
+        return known with { Journals = journals };
     }
 
     /// <summary>Tells the window which attempts the decision ends, and returns the agent types concerned that have external workers.</summary>

@@ -63,6 +63,7 @@ internal static class RunClock
                     step with
                     {
                         WaitEndsAt = Moved(step.WaitEndsAt),
+                        QuestionEndsAt = Moved(step.QuestionEndsAt),
                         LookAt = Moved(step.LookAt),
                         LookBy = Moved(step.LookBy),
                         Locks = Extended(step.Locks),

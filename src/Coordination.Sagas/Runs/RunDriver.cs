@@ -226,6 +226,9 @@ public sealed class RunDriver
                 && await attempts.WithdrawAsync(work, before, tenant, stops, token) is { Count: > 0 } withdrawn
             )
                 return known with { Withdrawn = known.Withdrawn.Union(withdrawn).ToHashSet() };
+            // After the withdrawal, which stops new calls, and before the locks, which stay closed after a holder in doubt.
+            if (decision.NeededJournals.Count > 0)
+                return await attempts.WithJournalsAsync(work, decision, known, token);
             return locking is null ? null : await locking.ApplyAsync(decision, known);
         }
     }

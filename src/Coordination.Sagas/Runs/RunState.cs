@@ -275,6 +275,14 @@ public sealed record StepState
     /// <summary>When the current wait times out.</summary>
     public DateTimeOffset? WaitEndsAt { get; init; }
 
+    /// <summary>In a run with locks, when the open question itself expires. <see cref="WaitEndsAt"/> may be an earlier hold limit.</summary>
+    [JsonInclude]
+    internal DateTimeOffset? QuestionEndsAt { get; init; }
+
+    /// <summary>When the step last resumed after a budget had held it.</summary>
+    [JsonInclude]
+    internal DateTimeOffset? BudgetHeldUntil { get; init; }
+
     /// <summary>When the run polls its ballot request. In runs of earlier releases it also applies to commands.</summary>
     public DateTimeOffset? LookAt { get; init; }
 

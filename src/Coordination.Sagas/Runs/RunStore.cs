@@ -11,6 +11,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
 {
     public RunChains Chains { get; } = new(sql, options.Loops);
     public LockStore Locks { get; } = new(sql);
+    public HoldLimits HoldLimits { get; } = new(sql);
+    public OptionalTables Tables { get; } = new(sql);
     public RerunStore Reruns { get; } = new(sql);
 
     private volatile KnownAgents met = KnownAgents.None;

@@ -100,7 +100,8 @@ public static class RunTimers
                 timers[new(RunTimerKind.Hold, step.Id, hold.FirstAttempt)] = limit;
             // A wait for locks ends with the run's deadline or its window.
             if (!step.IsWaitingForLocks && KindOf(step.Status) is { } kind && !(kind == RunTimerKind.Timeout && step.LookBy is not null))
-                timers[new(kind, step.Id, step.Attempt)] = (IsSent(step) ? step.LookAt : null) ?? step.WaitEndsAt ?? state.DeadlineAt;
+                timers[new(kind, step.Id, step.Attempt)] =
+                    (IsSent(step) ? step.LookAt : null) ?? step.QuestionEndsAt ?? step.WaitEndsAt ?? state.DeadlineAt;
         }
         return timers;
     }

@@ -78,7 +78,9 @@ internal sealed partial class RunTurn
 
     public void DoubtSettled(InputAnswered answer)
     {
-        Update(answer.StepId, s => s with { InDoubt = false });
+        var step = At(answer.StepId);
+        var unknown = EffectsOf(step, HasStartedCompensation(step)).Unknown;
+        Update(step.Id, s => s with { InDoubt = unknown.Any(key => !answer.QuestionId.Contains(key, StringComparison.Ordinal)) });
         Record(HistoryEvents.DoubtSettled, answer.StepId, data: [("question", answer.QuestionId), ("by", answer.AnsweredBy)]);
     }
 }

@@ -88,7 +88,9 @@ internal sealed partial class RunTurn
     private static readonly TimeSpan MaxCompensationBackoff = TimeSpan.FromMinutes(10);
 
     /// <summary>Ends the step's wait with a final status and a reason.</summary>
-    private void Over(string id, StepStatus status, string reason, string? detail, string? incidentId) =>
+    private void Over(string id, StepStatus status, string reason, string? detail, string? incidentId)
+    {
+        DecideDoubt(At(id), compensating: status == StepStatus.CompensationFailed);
         Update(
             id,
             s =>
@@ -103,6 +105,7 @@ internal sealed partial class RunTurn
                     EndedAt = context.Now,
                 }
         );
+    }
 
     /// <summary>Fails a step permanently.</summary>
     private void Fail(string id, string reason, string? detail, string? incidentId)
@@ -192,6 +195,7 @@ internal sealed partial class RunTurn
         foreach (var step in run.Steps.Where(s => s.Status is StepStatus.Compensating or StepStatus.CompensationWait))
         {
             StopHolder(step);
+            DecideDoubt(step, compensating: true);
             Update(
                 step.Id,
                 s =>
@@ -240,7 +244,6 @@ internal sealed partial class RunTurn
                     Stopped(step.Id, step.Reason ?? reason, step.Detail, step.IncidentId);
                     break;
                 case StepStatus.RetryWait or StepStatus.InputWait:
-                    Update(step.Id, s => s with { Question = null });
                     Stopped(step.Id, step.Reason ?? reason, step.Detail, step.IncidentId);
                     break;
                 case StepStatus.Dispatched when IsWithdrawn(step):
@@ -253,7 +256,7 @@ internal sealed partial class RunTurn
         }
     }
 
-    /// <summary>Stops waiting for running steps and marks those that have started as in doubt.</summary>
+    /// <summary>Stops waiting for running steps.</summary>
     private void ForceStop()
     {
         foreach (var step in run.Steps.Where(s => s.Status == StepStatus.Dispatched))
@@ -263,8 +266,7 @@ internal sealed partial class RunTurn
                 Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, NotBegun, incidentId: null);
                 continue;
             }
-            actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, plan[step.Id].AgentType, Force: true));
-            Update(step.Id, s => s with { InDoubt = true });
+            Abandon(step, plan[step.Id].AgentType);
             Stopped(step.Id, run.Reason ?? ReasonCode.Cancelled, "the agent did not respond to the cancellation", incidentId: null);
         }
     }

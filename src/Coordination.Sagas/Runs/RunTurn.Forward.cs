@@ -99,8 +99,8 @@ internal sealed partial class RunTurn
 
     public void StepFailed(string id, string failureClass, string reason, string? detail, string? incidentId, long? retryAfterMs = null)
     {
-        // A worker reports an effect in doubt from the step's journal. The next worker reads the same journal, so its report replaces the earlier one.
-        Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || (s.InDoubt && s.Reason != ReasonCode.InDoubt) });
+        declaredFailed = IsDeclared(failureClass, reason) ? id : null;
+        Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || HasDoubtOutsideJournal(s) });
         if (run.Ending is null && reason is ReasonCode.UnsupportedVersion or ReasonCode.VersionSkew)
             WaitForAnother(id, StepStatus.RetryWait, reason, detail, incidentId);
         else

@@ -6,6 +6,33 @@ namespace Coordination.Sagas.Runs;
 // Taking locks from a holder: at the start limit, at the hold limit, or at an operator's request.
 internal sealed partial class RunTurn
 {
+    private void HoldLimitPassed(string? stepId)
+    {
+        if (context.HoldLimit.RenewedUntil is null)
+            Revoke(stepId is null ? LockKey.Run : new LockKey(stepId, At(stepId).Locks!.Undo), by: null);
+        else if (stepId is null)
+            run = run with { Locks = run.Locks! with { Hold = Renewed(run.Locks!.Hold!) } };
+        else
+            Update(stepId, s => s with { Locks = Renewed(s.Locks!) });
+
+        LockHold Renewed(LockHold hold) => hold with { EndsAt = context.HoldLimit.RenewedUntil, RenewedAt = context.Now };
+    }
+
+    /// <summary>Shows the earliest hold limit that covers an open question as the end of its wait. The question's timer keeps its own time.</summary>
+    private void LimitQuestions()
+    {
+        if (run.Locks is not { } locks)
+            return;
+        // The caller's limit is known as of this run's start. An inherited hold has the current one.
+        var outer = locks.Hold is { IsInherited: false } && locks.Outer?.EndsAt > context.Now ? locks.Outer?.EndsAt : null;
+        foreach (var step in run.Steps.Where(s => s.Status == StepStatus.InputWait))
+        {
+            var own = step.QuestionEndsAt ?? step.WaitEndsAt;
+            DateTimeOffset?[] ends = [own, step.Locks?.EndsAt, locks.Hold?.EndsAt, outer];
+            Update(step.Id, s => s with { QuestionEndsAt = own, WaitEndsAt = ends.Min() });
+        }
+    }
+
     /// <param name="key">The holder.</param>
     /// <param name="by">The operator; null if the hold limit has passed.</param>
     private void Revoke(LockKey key, string? by)
@@ -14,9 +41,11 @@ internal sealed partial class RunTurn
         if ((stepId is null ? run.Locks?.Hold : run.Find(stepId)?.Locks) is not { GrantedAt: not null } hold || hold.Undo != key.Undo)
             return;
         var names = Text.Bounded(LockNames.Describe(hold.Names), 300);
-        var detail = by is null
-            ? $"the hold limit of {names} has passed: raise holdMs, or do less under the lock"
-            : $"{by} released {names}";
+        var detail =
+            by is not null ? $"{by} released {names}"
+            : context.HoldLimit.IsHeldByBudget
+                ? $"the hold limit of {names} has passed, and another run waits: raise the budget that held the work"
+            : $"the hold limit of {names} has passed: raise holdMs, or do less under the lock";
         Record(HistoryEvents.LockRevoked, stepId, data: [("locks", Listed(hold)), ("by", by), ("detail", detail)]);
         if (stepId is null)
             RevokeFromRun();
@@ -57,8 +86,7 @@ internal sealed partial class RunTurn
     {
         if (step.Locks is not { GrantedAt: not null } hold || !RunTimers.IsUnderWay(step) || IsWithdrawn(step))
             return;
-        actions.Add(new RunAction.CancelStep(step.Id, step.Attempt, hold.AgentType!, Force: true));
-        Update(step.Id, s => s with { InDoubt = true });
+        Abandon(step, hold.AgentType!);
     }
 
     /// <summary>Releases the locks of an attempt that was withdrawn before it started. The step asks again after a backoff that counts no failure.</summary>

@@ -93,7 +93,8 @@ internal sealed partial class RunTurn
 
     private void Unanswered(string id, bool compensating, string failureClass, string reason, string detail)
     {
-        Update(id, s => s with { InDoubt = true });
+        // An earlier reason IN_DOUBT would make this doubt look like a worker's report, which the failure replaces.
+        Update(id, s => s with { InDoubt = true, Reason = reason });
         if (compensating)
             CompensationFailed(id, failureClass, reason, detail, incidentId: null);
         else

@@ -100,6 +100,7 @@ internal sealed partial class RunTurn
                     Note = null,
                     SuspendedMs = (s.SuspendedMs ?? 0) + lasted,
                     AccountedUntil = wait.Since.AddMilliseconds(lasted),
+                    BudgetHeldUntil = wait.Reason == WaitReason.Budget ? context.Now : s.BudgetHeldUntil,
                 }
         );
         if (step.Suspensions <= MaxRecordedSuspensions)

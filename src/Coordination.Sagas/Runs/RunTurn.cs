@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -24,7 +23,10 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         ReleaseUnneeded();
         ReleaseIfInactive();
         if (refusal is null)
+        {
+            LimitQuestions();
             NotifyParent();
+        }
         actions.AddRange(RunTimers.Changes(before, run, fired, context.Now, context.Pause?.MinDelay ?? TimeSpan.Zero));
         return new Decision
         {
@@ -33,6 +35,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             Refusal = refusal,
             RefusalDetail = refusalDetail,
             NeedsChildren = needsChildren,
+            NeededJournals = neededJournals,
         };
     }
 
@@ -148,7 +151,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 TimedOut(At(due.StepId!));
                 break;
             case RunTimerKind.Hold:
-                Revoke(due.StepId is { } holder ? new LockKey(holder, At(holder).Locks!.Undo) : LockKey.Run, by: null);
+                HoldLimitPassed(due.StepId);
                 break;
             case RunTimerKind.Look:
                 PollFirst();
@@ -227,6 +230,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
         var changed = change(At(id));
         if (changed.Wait is not null && (changed.Status, changed.Attempt) != (At(id).Status, At(id).Attempt))
             changed = changed with { Wait = null };
+        if (changed is { QuestionEndsAt: not null, Status: not StepStatus.InputWait })
+            changed = changed with { QuestionEndsAt = null };
         run = run with { Steps = run.Steps.SetItem(index[id], changed) };
         return changed;
     }
