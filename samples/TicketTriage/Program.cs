@@ -15,8 +15,8 @@ using TicketTriage.Tickets;
 
 // Reading order: TicketPlan.cs (what is done), Agents/ (who does it), Outside/ (what they act on), Running/Composition.cs (how it is put together).
 var patience = new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) };
-var withoutResponseFiles = new ParserConfiguration { ResponseFileTokenReplacer = null };
-return await CommandLine.Create(RunAsync).Parse(args, withoutResponseFiles).InvokeAsync(patience);
+var parsing = new ParserConfiguration { ResponseFileTokenReplacer = ResponseFile.TryRead };
+return await CommandLine.Create(RunAsync).Parse(args, parsing).InvokeAsync(patience);
 
 static async Task<int> RunAsync(SampleOptions options, CancellationToken stop)
 {
