@@ -13,8 +13,11 @@ internal sealed class CronTimes
     private readonly CronExpression[] expressions;
     private readonly TimeZoneInfo zone;
 
+    /// <summary>Whether the times occur twice when the clocks repeat them. A fixed time occurs once.</summary>
+    private readonly bool isInterval;
+
     private CronTimes(string cron, CronExpression[] expressions, TimeZoneInfo zone) =>
-        (Cron, this.expressions, this.zone) = (cron, expressions, zone);
+        (Cron, this.expressions, this.zone, isInterval) = (cron, expressions, zone, IsInterval(cron));
 
     /// <summary>The expression with single spaces between its fields.</summary>
     public string Cron { get; }
@@ -74,8 +77,26 @@ internal sealed class CronTimes
     }
 
     /// <summary>Returns the first occurrence after a time, in UTC; null if there is none.</summary>
-    public DateTimeOffset? After(DateTimeOffset time) =>
-        expressions.Min(expression => expression.GetNextOccurrence(time.UtcDateTime, zone)) is { } next ? new DateTimeOffset(next) : null;
+    public DateTimeOffset? After(DateTimeOffset time)
+    {
+        var from = time.UtcDateTime;
+        DateTime? repeated = null;
+        for (var match = MatchAfter(WallClock.LowestAfter(zone, from)); match is { } wall; match = MatchAfter(wall))
+        {
+            var (first, again) = WallClock.InstantsOf(zone, wall);
+            if (first > from)
+            {
+                return new DateTimeOffset(repeated < first ? repeated.Value : first);
+            }
+
+            if (isInterval && again > from)
+            {
+                repeated ??= again;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns an occurrence and all that follow it.</summary>
     public IEnumerable<DateTimeOffset> From(DateTimeOffset? first)
@@ -117,6 +138,13 @@ internal sealed class CronTimes
             nameof(zone)
         );
     }
+
+    /// <summary>Returns the next wall clock time that matches. Cronos gets no zone, because in some zones it returns a time that is not later.</summary>
+    private DateTime? MatchAfter(DateTime wall) => expressions.Min(expression => expression.GetNextOccurrence(wall));
+
+    private static bool IsInterval(string cron) =>
+        cron.ToLowerInvariant() is "@every_minute" or "@hourly"
+        || cron.Split(' ').Take(DayOfMonth).Any(part => part.Any(c => c is '*' or '?' or '-' or '/'));
 
     private static TimeZoneInfo? SystemZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
 

@@ -72,6 +72,11 @@ internal sealed partial class ScheduleSweep(
                 if (missed > 0)
                     LogMissed(name, tenant, missed);
             }
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested && Outage.Is(error))
+            {
+                // A timeout may concern only this row, which stays first in every pass. In a real outage the next pass fails at its read.
+                continue;
+            }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && !IsOfDatabase(error))
             {
                 broken[id] = time.GetTimestamp();

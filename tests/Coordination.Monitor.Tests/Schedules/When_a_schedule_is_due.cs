@@ -5,6 +5,7 @@ using Coordination.Persistence;
 using Coordination.Sagas.Schedules;
 using Coordination.Testing;
 using Coordination.Workers;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Coordination.Monitor.Tests.Schedules.ManualSchedules;
 
 namespace Coordination.Monitor.Tests.Schedules;
@@ -188,6 +189,22 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
 
         Task SetZoneAsync(string zone) =>
             host.Units.ExecuteAsync(new Statement($"UPDATE {Table("schedule")} SET zone = '{zone}' WHERE name = 'broken'"), Stop);
+    }
+
+    [Fact]
+    public async Task A_schedule_whose_transaction_times_out_does_not_hold_back_later_ones()
+    {
+        await Schedules.PutAsync("timed-out", Report, Hourly, Stop);
+        await Schedules.PutAsync("following", Report, Hourly with { Cron = "1 * * * *" }, Stop);
+        clock.Now = Noon.AddMinutes(1);
+        var store = new ScheduleStore(host.Units, host.Get<EnvelopeFactory>(), new TimesOutOnce(clock));
+        using var sweep = new ScheduleSweep(host.Units, store, clock, clock.Timers, NullLogger<ScheduleSweep>.Instance);
+
+        await sweep.SweepAsync(Stop);
+
+        (await GetAsync("following")).LastRun.ShouldNotBeNull();
+        await sweep.SweepAsync(Stop);
+        (await GetAsync("timed-out")).LastRun.ShouldNotBeNull();
     }
 
     [Fact]
