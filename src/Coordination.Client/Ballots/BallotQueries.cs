@@ -54,7 +54,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
     }
 
     /// <summary>The latest first.</summary>
-    public Task<IReadOnlyList<BallotInfo>> ListAsync(string? status, Guid? runId, int limit, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<BallotInfo>> ListAsync(string? status, Guid? runId, int limit, CancellationToken cancellationToken)
     {
         var condition = (status, runId) switch
         {
@@ -63,7 +63,8 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
             (null, not null) => "WHERE run_id = @run ",
             _ => "WHERE status = @status AND run_id = @run ",
         };
-        return units.QueryAsync(
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        return await units.QueryAsync(
             new Statement(
                 $"SELECT {Columns} FROM {ballots} {condition}ORDER BY opened_at DESC LIMIT @limit",
                 ("status", status, ColumnKind.Text),

@@ -21,44 +21,44 @@ public sealed class EffectClient
     /// <param name="status">Filters by status; see <see cref="EffectInfo.Status"/>.</param>
     /// <param name="limit">The maximum number of effects.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
-    public Task<IReadOnlyList<EffectInfo>> ListAsync(
+    public async Task<IReadOnlyList<EffectInfo>> ListAsync(
         Guid? runId = null,
         string? status = null,
         int limit = 1_000,
         CancellationToken cancellationToken = default
     )
     {
+        await CallerContext.Leave();
         var sql = units.Dialect;
-        return CallerContext.Leave(() =>
-            units.QueryAsync(
-                new Statement(
-                    $"""
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        return await units.QueryAsync(
+            new Statement(
+                $"""
                 SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at FROM {sql.Table(
                     "effect"
                 )}
                 WHERE 1 = 1 {(runId is null ? "" : "AND run_id = @run")} {(status is null ? "" : "AND status = @status")}
                 ORDER BY changed_at DESC LIMIT @limit
                 """,
-                    ("run", runId, ColumnKind.Uuid),
-                    ("status", status, ColumnKind.Text),
-                    ("limit", limit, ColumnKind.Int32)
-                ),
-                row => new EffectInfo
-                {
-                    Key = row.GetString(0),
-                    RunId = sql.ReadGuid(row, 1),
-                    StepId = row.GetString(2),
-                    Compensating = row.GetBoolean(3),
-                    Tool = row.GetString(4),
-                    Class = row.GetString(5),
-                    Scope = row.GetString(6),
-                    Status = row.GetString(7),
-                    Calls = row.GetInt32(8),
-                    CreatedAt = sql.ReadTime(row, 9),
-                    ChangedAt = sql.ReadTime(row, 10),
-                },
-                cancellationToken
-            )
+                ("run", runId, ColumnKind.Uuid),
+                ("status", status, ColumnKind.Text),
+                ("limit", limit, ColumnKind.Int32)
+            ),
+            row => new EffectInfo
+            {
+                Key = row.GetString(0),
+                RunId = sql.ReadGuid(row, 1),
+                StepId = row.GetString(2),
+                Compensating = row.GetBoolean(3),
+                Tool = row.GetString(4),
+                Class = row.GetString(5),
+                Scope = row.GetString(6),
+                Status = row.GetString(7),
+                Calls = row.GetInt32(8),
+                CreatedAt = sql.ReadTime(row, 9),
+                ChangedAt = sql.ReadTime(row, 10),
+            },
+            cancellationToken
         );
     }
 
@@ -73,7 +73,9 @@ public sealed class EffectClient
         await CallerContext.Leave();
         return
         [
-            .. (await journal.OfRunAsync(runId, after, limit, cancellationToken)).Select(r => new JournalLine(
+            .. (
+                await journal.OfRunAsync(await JoinedRuns.ResolveAsync(units, runId, cancellationToken), after, limit, cancellationToken)
+            ).Select(r => new JournalLine(
                 r.Seq,
                 r.At,
                 r.Kind,
@@ -100,6 +102,7 @@ public sealed class EffectClient
     public async Task<(long Records, string? Fault)> VerifyAsync(Guid runId, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         var records = new List<JournalRecord>();
         await ReadOnAsync(records, runId, cancellationToken);
         for (var looks = 1; ; looks++)

@@ -137,10 +137,19 @@ public sealed partial class RunClient
     )
     {
         await CallerContext.Leave();
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         var tenant = await queries.TenantAsync(runId, cancellationToken);
         await using var work = units.Create();
         // The cancellation must not overtake a submission that is still in transit.
-        commands.Cancel(work, runId, tenant ?? Envelope.DefaultTenant, requestedBy, note, force, urgent: tenant is not null);
+        commands.Cancel(
+            work,
+            runId,
+            tenant ?? submissions.Tenants.Of(runId) ?? Envelope.DefaultTenant,
+            requestedBy,
+            note,
+            force,
+            urgent: tenant is not null
+        );
         await work.CommitAsync(cancellationToken);
         Failpoint.Hit(Failpoints.Accepted);
     }
@@ -152,6 +161,7 @@ public sealed partial class RunClient
     {
         await CallerContext.Leave();
         await PeopleRight.RequireAsync(units, cancellationToken);
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         await using var work = units.Create();
         commands.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
         await work.CommitAsync(cancellationToken);
@@ -241,6 +251,7 @@ public sealed partial class RunClient
         ArgumentNullException.ThrowIfNull(questionId);
         ArgumentNullException.ThrowIfNull(answer);
         await PeopleRight.RequireAsync(units, cancellationToken);
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         var asked = await queries.AskedAsync([runId], cancellationToken);
         if (
             asked.GetValueOrDefault((runId, stepId, questionId)) is { } question

@@ -22,11 +22,11 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
     private readonly FeedPoll poll = new(FeedStore.Of(units), time);
 
     public IAsyncEnumerable<FeedEvent> WatchAsync(Guid runId, string? after, bool withText, CancellationToken cancellationToken) =>
-        FollowAsync(runId, FeedCursor.Parse(runId, after) ?? throw BadCursor(runId), withText, cancellationToken);
+        FollowAsync(runId, after, FeedCursor.Parse(after) ?? throw BadCursor(runId), withText, cancellationToken);
 
     public async Task<FeedCheck> CheckAsync(Guid runId, string? after, CancellationToken cancellationToken)
     {
-        if (FeedCursor.Parse(runId, after) is not { } cursor)
+        if (FeedCursor.Parse(after) is not { } cursor || !await IsOfRunAsync(runId, after, cancellationToken))
         {
             return FeedCheck.BadCursor;
         }
@@ -57,12 +57,18 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
 
     private async IAsyncEnumerable<FeedEvent> FollowAsync(
         Guid runId,
+        string? after,
         FeedCursor cursor,
         bool withText,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         await CallerContext.Leave();
+        if (!await DuringOutagesAsync(() => IsOfRunAsync(runId, after, cancellationToken), cancellationToken))
+        {
+            throw BadCursor(runId);
+        }
+
         var (prefix, position) = (FeedCursor.PrefixOf(runId), cursor.Number);
         var (activeAt, seenAt) = (time.GetTimestamp(), time.GetTimestamp());
         while (!cursor.IsEnd)
@@ -137,6 +143,11 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
             }
         }
     }
+
+    /// <summary>A run shares its cursors with the submissions that joined it.</summary>
+    private async Task<bool> IsOfRunAsync(Guid runId, string? cursor, CancellationToken cancellationToken) =>
+        FeedCursor.IsOf(runId, cursor)
+        || (await JoinedRuns.IdsAsync(units, runId, cancellationToken)).Any(id => FeedCursor.IsOf(id, cursor));
 
     /// <summary>Returns the end of a run that was rejected; null if it was not.</summary>
     /// <exception cref="TimeoutException">The submission is a dead letter.</exception>

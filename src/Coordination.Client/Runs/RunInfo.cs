@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Workers;
 
@@ -40,8 +41,9 @@ public sealed record RunInfo
     /// <summary>What the run has cost so far, by itself and with its child runs and votes.</summary>
     public RunCost Cost { get; init; } = RunCost.None;
 
-    /// <summary>The run that the submission joined. Externally stored values belong to that run.</summary>
-    internal Guid? JoinedRunId { get; init; }
+    /// <summary>The run that the submission joined by its business scope, and that the other properties describe; null if it joined none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Guid? JoinedRunId { get; init; }
 
     /// <summary>Whether an output still contains unresolved references.</summary>
     internal bool HasReferences => Outputs.Values.Any(BodyReference.IsIn);

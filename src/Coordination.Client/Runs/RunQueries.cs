@@ -179,7 +179,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     /// <summary>Returns the open questions of one run or of all runs.</summary>
     public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken)
     {
-        var open = await PreviewsAsync(runId, cancellationToken);
+        var open = await PreviewsAsync(await JoinedRuns.ResolveAsync(units, runId, cancellationToken), cancellationToken);
         if (open.Count == 0)
         {
             return open;

@@ -18,6 +18,7 @@ internal sealed class RunSubmissions(
     public static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
 
     public RecentSubmissions Recent { get; } = new();
+    public SubmittedTenants Tenants { get; } = new();
 
     public async Task<Guid> SubmitAsync(
         RunPlan plan,
@@ -88,6 +89,7 @@ internal sealed class RunSubmissions(
         Check(plan);
         var runId = options?.RunId ?? Guid.CreateVersion7();
         var (step, tenant) = (CurrentStep.Value, CurrentStep.TenantOf(options?.Tenant));
+        Tenants.Add(runId, tenant);
         var parent = options?.Detached != true && step?.Cause.Tenant == tenant ? step : null;
         var submission = LightSubmission.Of(
             new SubmitRun

@@ -18,7 +18,7 @@ internal sealed class BudgetViews(NpgsqlDataSource database)
         ReadAsync(
             $"""
             with recursive caused (run_id) as (
-              select $1 where exists (select from coordination.budget_wait)
+              select coalesce(joined_run_id, run_id) from coordination.coord_v1_runs where run_id = $1 and exists (select from coordination.budget_wait)
               union select c.run_id from caused join coordination.run_chain c on c.origin_run_id = caused.run_id)
             {Holds} where w.run_id in (select run_id from caused) group by b.id order by b.id
             """,

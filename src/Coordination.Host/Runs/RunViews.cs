@@ -21,7 +21,8 @@ internal sealed class RunViews(NpgsqlDataSource database)
         case when ended_at is null then (
           select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
           from coordination.coord_v1_steps s {OpenClaim} {Wait}
-          where s.run_id = r.run_id and s.waiting_on is not null order by s.status = 'pending' and w.reason is null, s.position limit 1) end,
+          where s.run_id = coalesce(r.joined_run_id, r.run_id) and s.waiting_on is not null
+          order by s.status = 'pending' and w.reason is null, s.position limit 1) end,
         not_compensated, tenant, priority, fairness_key
         """;
 

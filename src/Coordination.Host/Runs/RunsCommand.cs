@@ -53,8 +53,8 @@ internal static class RunsCommand
             run = run with { HeldBy = (await new HeldRuns(office).OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         if (BodyReference.IsIn(run.Outputs) && await office.Runs.GetAsync(runId, cancellationToken) is { } whole)
             run = run with { Outputs = JsonSerializer.SerializeToElement(whole.Outputs) };
-        var marked = run.JoinedRunId ?? runId;
-        run = run with { Marks = (await office.Marks.OfAsync([marked], cancellationToken)).GetValueOrDefault(marked) };
+        runId = run.JoinedRunId ?? runId;
+        run = run with { Marks = (await office.Marks.OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         var steps = await views.StepsAsync(runId, cancellationToken);
         if (steps.Any(step => step.QuestionId is not null))
         {

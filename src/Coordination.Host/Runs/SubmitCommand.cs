@@ -163,7 +163,7 @@ internal static class SubmitCommand
         invocation.Output.Line($"{id}");
         var run = await UntilAsync(invocation, office, id, _ => true, VerdictTime, cancellationToken);
         Refuse(run, id);
-        var joined = run is null ? null : (await RowAsync(office, id, cancellationToken))?.JoinedRunId;
+        var joined = run?.JoinedRunId;
         if (joined is not null)
             invocation.Output.Note($"The submission joined run {joined}, which has the same scope and is unfinished.");
         if (run?.DeadlineAt is { } deadline)

@@ -85,7 +85,7 @@ internal static class WatchCommand
             IReadOnlyList<HistoryRow> news;
             do
             {
-                news = await views.HistoryAsync(runId, last, cancellationToken);
+                news = await views.HistoryAsync(details.Run.JoinedRunId ?? runId, last, cancellationToken);
                 foreach (var entry in news)
                     output.Line(RunPrinter.Entry(entry));
                 last = news.Count > 0 ? news[^1].Id : last;

@@ -33,7 +33,8 @@ internal static class TimersCommand
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var most = invocation.Arguments.GetValue(limit);
-                var timers = await office.Timers.ListAsync(invocation.Arguments.GetValue(run), most, cancellationToken);
+                var runId = await JoinedRuns.ResolveAsync(office.Units, invocation.Arguments.GetValue(run), cancellationToken);
+                var timers = await office.Timers.ListAsync(runId, most, cancellationToken);
                 invocation.Output.Show(
                     timers.Select(timer => new
                     {

@@ -98,11 +98,17 @@ internal sealed class LiveProbes(Reads reads)
             "operation" => ("id", "status, done, failed, skipped", "monitor_operation"),
             _ => ("run_id", "row_version", "monitor_run_source"),
         };
+        var query = $"SELECT {key}, {columns} FROM {T(table)} WHERE {sql.AnyOf(key, "@ids")}";
+        if (kind == "run")
+        {
+            query +=
+                $" UNION ALL SELECT j.run_id, {columns} FROM {T("run_join")} j JOIN {T(table)} r ON r.run_id = j.joined_run_id WHERE {sql.AnyOf("j.run_id", "@ids")}";
+        }
         var found = new Dictionary<Guid, string>();
         foreach (var some in ids.Chunk(AtOnce))
         {
             var rows = await reads.QueryAsync(
-                new Statement($"SELECT {key}, {columns} FROM {T(table)} WHERE {sql.AnyOf(key, "@ids")}", ("ids", some, ColumnKind.Uuid)),
+                new Statement(query, ("ids", some, ColumnKind.Uuid)),
                 row => (Id: sql.ReadGuid(row, 0), Text: Text(row, from: 1)),
                 cancellationToken
             );

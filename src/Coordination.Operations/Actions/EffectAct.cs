@@ -16,9 +16,9 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
         CancellationToken cancellationToken
     )
     {
-        var id = target.Run!.Value;
-        if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
-            return ActRun.None(id);
+        if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
+            return ActRun.None(target.Run.Value);
+        var id = run.RunId;
         var meant = (await effects.ListAsync(id, status: null, 10_000, cancellationToken))
             .Where(effect => effect.Key.StartsWith(target.Effect!, StringComparison.OrdinalIgnoreCase))
             .ToList();

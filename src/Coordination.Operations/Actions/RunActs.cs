@@ -4,19 +4,20 @@ using Coordination.Workers;
 namespace Coordination.Operations;
 
 /// <summary>What an act has to know of a run.</summary>
-internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Status, Guid? Joined)
+internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Status)
 {
     public bool IsOver => Status is "completed" or "partial" or "failed" or "cancelled" or "expired";
 
+    /// <summary>Returns the run with this id, or the run that its submission joined.</summary>
     public static async Task<ActRun?> FindAsync(Reads reads, Guid id, CancellationToken cancellationToken)
     {
         var sql = reads.Dialect;
         var found = await reads.QueryAsync(
             new Statement(
-                $"SELECT run_id, tenant, name, status, joined_run_id FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run",
+                $"SELECT run_id, tenant, name, status FROM {sql.Table("coord_v1_runs")} WHERE run_id = {JoinedRuns.Sql(sql)} AND joined_run_id IS NULL",
                 ("run", id, ColumnKind.Uuid)
             ),
-            row => new ActRun(sql.ReadGuid(row, 0), row.GetString(1), row.GetString(2), row.GetString(3), sql.Id(row, 4)),
+            row => new ActRun(sql.ReadGuid(row, 0), row.GetString(1), row.GetString(2), row.GetString(3)),
             cancellationToken
         );
         return found is [var run, ..] ? run : null;
@@ -37,9 +38,9 @@ internal sealed class CancelRunAct(Reads reads, RunClient runs) : OperationAct
         CancellationToken cancellationToken
     )
     {
-        var id = target.Run!.Value;
-        if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
-            return ActRun.None(id);
+        if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
+            return ActRun.None(target.Run.Value);
+        var id = run.RunId;
         var force = request.Parameters.Force is true;
         return new ActLook(
             $"{run.Name} {id}",
@@ -49,10 +50,7 @@ internal sealed class CancelRunAct(Reads reads, RunClient runs) : OperationAct
         {
             RunId = id,
             Known = run,
-            Refusal =
-                run.IsOver ? $"Run {id} has already ended: {run.Status}."
-                : run.Joined is { } joined ? $"Run {id} has joined run {joined}. Cancel that run instead."
-                : null,
+            Refusal = run.IsOver ? $"Run {id} has already ended: {run.Status}." : null,
             Before = Json(new { status = run.Status }),
             After = Json(new { asked = "cancel", force }),
         };
@@ -84,9 +82,9 @@ internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
         CancellationToken cancellationToken
     )
     {
-        var id = target.Run!.Value;
-        if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
-            return ActRun.None(id);
+        if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
+            return ActRun.None(target.Run.Value);
+        var id = run.RunId;
         return new ActLook($"{run.Name} {id}", $"/runs/{id}", "compensate its uncompensated steps")
         {
             RunId = id,
@@ -128,9 +126,9 @@ internal sealed class AnswerRunAct(Reads reads, RunClient runs, AnswerClaims cla
         CancellationToken cancellationToken
     )
     {
-        var id = target.Run!.Value;
-        if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
-            return ActRun.None(id);
+        if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
+            return ActRun.None(target.Run.Value);
+        var id = run.RunId;
         var asked = await StepQuestion.OfAsync(reads, id, target.Step!, cancellationToken);
         var open = asked?.QuestionId;
         return new ActLook($"question {target.Question} of step {target.Step}, run {id}", $"/runs/{id}", "give the answer to the agent")

@@ -27,9 +27,9 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         CancellationToken cancellationToken
     )
     {
-        var id = target.Run!.Value;
-        if (await ActRun.FindAsync(reads, id, cancellationToken) is not { } run)
-            return ActRun.None(id);
+        if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
+            return ActRun.None(target.Run.Value);
+        var id = run.RunId;
         if (request.Parameters.FromStep is { } step)
         {
             return await fromStep.LookAsync(run, request.Parameters, viewer, cancellationToken) with
@@ -47,8 +47,8 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         }
         var isEarly = RunStatuses.EndedEarly.Contains(run.Status);
         var (caller, left) = isEarly ? await LeftAsync(id, cancellationToken) : (null, []);
-        if (isEarly && await fromStep.RepeatedByWholePlanAsync(id, cancellationToken) is { } repeated)
-            left = repeated;
+        if (isEarly)
+            left = await fromStep.RepeatedByWholePlanAsync(id, left, cancellationToken);
         var begun = RunsAgain.IdOf(id);
         var isBegun = isEarly && await ActRun.FindAsync(reads, begun, cancellationToken) is not null;
         var may = left.Count == 0 ? "" : $"; {string.Join(", ", left)} may be done twice";

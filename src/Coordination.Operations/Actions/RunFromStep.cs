@@ -25,7 +25,7 @@ internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
 
     public async Task<ActLook> LookAsync(ActRun run, OperationParameters given, Viewer viewer, CancellationToken cancellationToken)
     {
-        var id = run.Joined ?? run.RunId;
+        var id = run.RunId;
         var request = LightRerun.Of(id, given.FromStep!, given.Outputs, given.Force is true, viewer.Name);
         var (rerun, problem) = RerunRules.Plan(await FindAsync(id, cancellationToken), request.Message, team: null);
         var begun = request.Message.RunId;
@@ -43,16 +43,23 @@ internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
         };
     }
 
-    /// <summary>Returns what submitting the whole plan again may repeat, if the run or a related one started from a step. Otherwise the run's own record tells it.</summary>
-    public async Task<IReadOnlyList<string>?> RepeatedByWholePlanAsync(Guid runId, CancellationToken cancellationToken) =>
-        await FindAsync(runId, cancellationToken) is { HasRerunFromStep: true } source
-            ?
-            [
-                .. Repetitions
-                    .Of(source, source.Run.Steps.Select(step => step.Id).ToHashSet(StringComparer.Ordinal))
-                    .Select(work => work.Name),
-            ]
-            : null;
+    /// <summary>
+    /// Returns what submitting the whole plan again may repeat: what the run's <paramref name="own"/> record shows, and the work of child runs. That record is not enough if
+    /// the run or a related one started from a step.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> RepeatedByWholePlanAsync(
+        Guid runId,
+        IReadOnlyList<string> own,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await FindAsync(runId, cancellationToken) is not { } source)
+            return own;
+        var all = Repetitions.Of(source, source.Run.Steps.Select(step => step.Id).ToHashSet(StringComparer.Ordinal));
+        return source.HasRerunFromStep
+            ? [.. all.Select(work => work.Name)]
+            : [.. own, .. all.Where(work => work.IsOfChild).Select(work => work.Name)];
+    }
 
     protected override Task<IReadOnlyList<T>> QueryAsync<T>(
         Statement statement,

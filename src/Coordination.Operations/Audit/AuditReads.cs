@@ -45,7 +45,7 @@ internal sealed class AuditReads(Reads reads)
             before is null ? null : "id < @before",
             filter.Actor is null ? null : "actor = @actor",
             filter.Kind is null ? null : "kind = @kind",
-            filter.Run is null ? null : "run_id = @run",
+            filter.Run is null ? null : $"run_id IN (@run, {JoinedRuns.Sql(sql)})",
             filter.Outcome is null ? null : "outcome = @outcome",
         ];
         var where = conditions.OfType<string>().ToList();

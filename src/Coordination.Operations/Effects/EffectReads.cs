@@ -87,7 +87,7 @@ internal sealed class EffectReads(Reads reads)
             Where =
             [
                 .. where,
-                .. run is null ? (string[])[] : ["run_id = @run"],
+                .. run is null ? (string[])[] : [$"run_id = {JoinedRuns.Sql(sql)}"],
                 .. at == "" ? (string[])[] : [$"({time}, effect_key) {beyond} (@at, @key)"],
             ],
             Filters =

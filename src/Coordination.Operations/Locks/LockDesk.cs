@@ -25,6 +25,7 @@ internal sealed class LockDesk(IUnitOfWorkFactory units, LockAdmin locks, Record
         CancellationToken cancellationToken
     )
     {
+        holder = await JoinedRuns.ResolveAsync(units, holder, cancellationToken);
         var entry = new AuditEntry(viewer, Release, Target("lock", tenant, name), holder, "done", reason);
         await using (var work = units.Create(alone: true))
         {

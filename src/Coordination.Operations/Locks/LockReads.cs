@@ -66,7 +66,8 @@ internal sealed class LockReads(Reads reads)
                 $"""
                 SELECT w.tenant, w.name, w.step_id, w.asked_at, w.scope, count(o.ticket)
                 FROM {view} w LEFT JOIN {view} o ON o.tenant = w.tenant AND o.name = w.name AND o.scope = w.scope AND o.ticket < w.ticket
-                WHERE w.run_id = @run AND w.granted_at IS NULL GROUP BY 1, 2, 3, 4, 5 ORDER BY 4, 3, 2 LIMIT {MaxWaits}
+                WHERE w.run_id = {JoinedRuns.Sql(sql)} AND w.granted_at IS NULL
+                GROUP BY 1, 2, 3, 4, 5 ORDER BY 4, 3, 2 LIMIT {MaxWaits}
                 """,
                 ("run", runId, ColumnKind.Uuid)
             ),

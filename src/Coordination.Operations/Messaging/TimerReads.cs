@@ -18,7 +18,11 @@ internal sealed class TimerReads(Reads reads)
     public async Task<TimerPage> PageAsync(Guid? run, string? after, int size, CancellationToken cancellationToken)
     {
         if (run is { } one)
-            return new TimerPage(await OfRunAsync(one, cancellationToken), null);
+        {
+            var query = new Statement($"SELECT {JoinedRuns.Sql(sql)}", ("run", one, ColumnKind.Uuid));
+            var resolved = await reads.QueryAsync(query, row => sql.ReadGuid(row, 0), cancellationToken);
+            return new TimerPage(await OfRunAsync(resolved[0], cancellationToken), null);
+        }
         var (part, at, id) = Cursor.Place(after);
         var overdue = List(0, $"due_at <= (SELECT {sql.Now})", part == 0 ? at : "", id);
         var ahead = List(1, $"due_at > (SELECT {sql.Now})", part == 1 ? at : "", id);

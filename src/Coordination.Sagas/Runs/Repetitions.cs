@@ -10,51 +10,66 @@ internal static class Repetitions
     /// <param name="stepIds">The steps that the new run executes.</param>
     public static IReadOnlyList<RepeatedWork> Of(RerunSource source, IReadOnlySet<string> stepIds)
     {
+        var order = source.Run.Plan.Steps.Select(step => step.Id).ToList();
+        var own = source.Run.RunId;
+        return
+        [
+            .. Find(source)
+                .Where(work => stepIds.Contains(work.StepId))
+                .OrderBy(work => order.IndexOf(work.StepId))
+                .ThenBy(work => work.RunId != own)
+                .DistinctBy(work => work.What, StringComparer.Ordinal)
+                .Select(work => new RepeatedWork(
+                    work.StepId,
+                    work.RunId == own ? work.What : $"{work.What} in run {work.RunId}",
+                    work.IsOfChild
+                )),
+            .. source
+                .Related.Where(run => run.TopStepId is null && !run.HasEnded)
+                .Select(run => new RepeatedWork(null, $"the work of run {run.RunId}, which has not ended")),
+            .. source.IsCutOff ? new[] { new RepeatedWork(null, "further effects, too many to list") } : [],
+        ];
+    }
+
+    private static IEnumerable<Work> Find(RerunSource source)
+    {
         var runs = source.Related.ToDictionary(run => run.RunId);
-        var plan = source.Run.Plan.Steps.ToDictionary(step => step.Id, StringComparer.Ordinal);
-        List<(Guid RunId, string StepId, string What)> found = [];
+        HashSet<(Guid RunId, string StepId)> journaled = [];
         foreach (var (runId, stepId, tool) in source.Effects)
         {
             var run = runs.GetValueOrDefault(runId);
             if (run?.Steps.Any(step => step.Id == stepId && step.Status == StepStatus.Compensated) is true)
                 continue;
-            found.Add(
-                run is { TopStepId: { } top }
-                    ? (run.TopRunId, top, $"{tool} (child run of step {top})")
-                    : (runId, stepId, $"{tool} (step {stepId})")
-            );
+            var work = OfChild(run, tool) ?? new Work(runId, stepId, $"{tool} (step {stepId})");
+            journaled.UnionWith([(runId, stepId), (work.RunId, work.StepId)]);
+            yield return work;
         }
-        var journaled = found.Select(work => (work.RunId, work.StepId)).ToHashSet();
-        var family = source.Related.Where(run => run.TopStepId is null).ToList();
-        foreach (var (runId, step) in family.SelectMany(run => run.Steps, (run, step) => (run.RunId, step)))
+        foreach (var (run, step) in source.Related.SelectMany(run => run.Steps, (run, step) => (run, step)))
         {
-            if (step.Status == StepStatus.Compensated || !plan.TryGetValue(step.Id, out var planned))
+            if (step.Status == StepStatus.Compensated || !run.Planned.TryGetValue(step.Id, out var planned))
                 continue;
             // A reused step stands in for the run that executed it, which retention may have deleted.
-            var (executor, isDone) = (step.ReusedFrom ?? runId, step.CompletedAs is not null);
-            if (isDone && planned.Records is { Count: > 0 })
-                found.Add((executor, step.Id, $"shared records (step {step.Id})"));
+            var (executor, isDone) = (step.ReusedFrom ?? run.RunId, step.CompletedAs is not null);
+            if (isDone && planned.HasRecords)
+                yield return OfChild(run, "shared records") ?? new Work(executor, step.Id, $"shared records (step {step.Id})");
             // An agent without a journal records no effects, but the plan shows that the step has some.
-            var hasActed =
-                step.InDoubt || step.CalledPastPivot is true || (isDone && (planned.Compensation is not null || planned.Pivot is true));
+            var hasActed = step.InDoubt || step.CalledPastPivot is true || (isDone && planned.HasEffects);
             if (hasActed && !journaled.Contains((executor, step.Id)))
-                found.Add((executor, step.Id, $"step {step.Id}"));
+                yield return OfChild(run, $"step {step.Id}") ?? new Work(executor, step.Id, $"step {step.Id}");
         }
-
-        var order = source.Run.Plan.Steps.Select(step => step.Id).ToList();
-        var own = source.Run.RunId;
-        return
-        [
-            .. found
-                .Where(work => stepIds.Contains(work.StepId))
-                .OrderBy(work => order.IndexOf(work.StepId))
-                .ThenBy(work => work.RunId != own)
-                .DistinctBy(work => work.What, StringComparer.Ordinal)
-                .Select(work => new RepeatedWork(work.StepId, work.RunId == own ? work.What : $"{work.What} in run {work.RunId}")),
-            .. family
-                .Where(run => !run.HasEnded)
-                .Select(run => new RepeatedWork(null, $"the work of run {run.RunId}, which has not ended")),
-            .. source.IsCutOff ? new[] { new RepeatedWork(null, "further effects, too many to list") } : [],
-        ];
+        foreach (var run in source.Related.Where(run => !run.HasEnded))
+        {
+            if (OfChild(run, $"the work of run {run.RunId}") is { } work)
+                yield return work with
+                {
+                    What = $"{work.What}, which has not ended",
+                };
+        }
     }
+
+    /// <summary>Attributes a descendant's work to the step that would start it again. Returns null for any other run.</summary>
+    private static Work? OfChild(RelatedRun? run, string what) =>
+        run is { TopStepId: { } top } ? new Work(run.TopRunId, top, $"{what} (child run of step {top})", IsOfChild: true) : null;
+
+    private sealed record Work(Guid RunId, string StepId, string What, bool IsOfChild = false);
 }

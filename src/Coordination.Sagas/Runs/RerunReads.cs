@@ -86,12 +86,12 @@ internal abstract class RerunReads(SqlDialect sql)
         return QueryAsync(
             new Statement(
                 $"""
-                WITH RECURSIVE tree (run_id, top_run_id, top_step_id, ended_at, steps) AS (
-                  SELECT run_id, run_id, CAST(NULL AS text), ended_at, steps FROM {run} WHERE {sql.AnyOf("run_id", "@runs")}
+                WITH RECURSIVE tree (run_id, top_run_id, top_step_id, ended_at, steps, plan) AS (
+                  SELECT run_id, run_id, CAST(NULL AS text), ended_at, steps, plan FROM {run} WHERE {sql.AnyOf("run_id", "@runs")}
                   UNION ALL
-                  SELECT r.run_id, t.top_run_id, COALESCE(t.top_step_id, r.parent_step_id), r.ended_at, r.steps
+                  SELECT r.run_id, t.top_run_id, COALESCE(t.top_step_id, r.parent_step_id), r.ended_at, r.steps, r.plan
                   FROM tree t JOIN {child} c ON c.parent_run_id = t.run_id JOIN {run} r ON r.run_id = c.run_id)
-                SELECT run_id, top_run_id, top_step_id, ended_at, steps FROM tree LIMIT {MaxRows}
+                SELECT run_id, top_run_id, top_step_id, ended_at, steps, plan FROM tree LIMIT {MaxRows}
                 """,
                 ("runs", family, ColumnKind.Uuid)
             ),
@@ -100,7 +100,8 @@ internal abstract class RerunReads(SqlDialect sql)
                 sql.ReadGuid(row, 1),
                 Text(row, 2),
                 HasEnded: !row.IsDBNull(3),
-                JsonSerializer.Deserialize(row.GetString(4), RunJson.Default.ImmutableArrayStepState)
+                JsonSerializer.Deserialize(row.GetString(4), RunJson.Default.ImmutableArrayStepState),
+                RecentPlans.Read(row.GetString(5)).Steps.ToDictionary(step => step.Id, PlannedWork.Of, StringComparer.Ordinal)
             ),
             cancellationToken
         );

@@ -27,7 +27,21 @@ internal sealed record RerunSource(
 /// <param name="TopStepId">The step of that run that it descends from; null if it is that run.</param>
 /// <param name="HasEnded">Whether its status is terminal.</param>
 /// <param name="Steps">Its steps, without their contents.</param>
-internal sealed record RelatedRun(Guid RunId, Guid TopRunId, string? TopStepId, bool HasEnded, ImmutableArray<StepState> Steps);
+/// <param name="Planned">What its plan says about each step.</param>
+internal sealed record RelatedRun(
+    Guid RunId,
+    Guid TopRunId,
+    string? TopStepId,
+    bool HasEnded,
+    ImmutableArray<StepState> Steps,
+    IReadOnlyDictionary<string, PlannedWork> Planned
+);
+
+/// <summary>What a plan shows of a step's lasting work.</summary>
+internal sealed record PlannedWork(bool HasRecords, bool HasEffects)
+{
+    public static PlannedWork Of(PlanStep step) => new(step.Records is { Count: > 0 }, step.Compensation is not null || step.Pivot is true);
+}
 
 /// <summary>How a new run starts from a step of its source.</summary>
 /// <param name="Request">The request.</param>
@@ -46,4 +60,5 @@ internal sealed record Rerun(
 /// <summary>Work that a rerun may do a second time.</summary>
 /// <param name="StepId">The step that would repeat it; null if it is not the work of one step.</param>
 /// <param name="Name">The work in words.</param>
-internal sealed record RepeatedWork(string? StepId, string Name);
+/// <param name="IsOfChild">Whether it is the work of a child run of that step.</param>
+internal sealed record RepeatedWork(string? StepId, string Name, bool IsOfChild = false);

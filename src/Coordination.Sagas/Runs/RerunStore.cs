@@ -15,6 +15,8 @@ internal sealed class RerunStore(SqlDialect sql)
     public async ValueTask<(Rerun? Rerun, string? Submitter, List<Problem> Problems)> CheckAsync(SubmitRerun request, RunDelivery delivery)
     {
         var (work, cause, team, token) = delivery;
+        if (await RunJoins.FindAsync(request.SourceRunId, delivery) is { } joined && (team is null || Watchers.Has(joined.WatchedBy, team)))
+            request = request with { SourceRunId = joined.RunId };
         // The lock keeps retention from deleting the source, and lets the later of two simultaneous reruns see the earlier.
         var visible = await work.QueryAsync(
             new Statement(

@@ -57,9 +57,7 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
         if (problems.Count > 0)
             return new SubmissionVerdict.Reject(problems);
 
-        var holder = submission.BusinessScope is { } scope
-            ? await store.RunOfScopeAsync(work, cause.Tenant, submission.Requester, scope, token)
-            : null;
+        var holder = await HolderAsync(submission, delivery);
         return holder switch
         {
             null => new SubmissionVerdict.Start(parent),
@@ -70,6 +68,16 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
             ]),
             { } other => new SubmissionVerdict.Join(other.RunId),
         };
+    }
+
+    /// <summary>Returns the run that holds the business scope. A repeated submission stays with the run that it has joined, even after that run's end.</summary>
+    private async ValueTask<(Guid RunId, bool IsEnding, string? WatchedBy)?> HolderAsync(SubmitRun submission, RunDelivery delivery)
+    {
+        if (submission.BusinessScope is not { } scope)
+            return null;
+        if (await RunJoins.FindAsync(submission.RunId, delivery) is { } joined)
+            return (joined.RunId, false, joined.WatchedBy);
+        return await store.RunOfScopeAsync(delivery.Work, delivery.Cause.Tenant, submission.Requester, scope, delivery.Token);
     }
 
     private async ValueTask<ParentRun?> ParentAsync(SubmitRun submission, RunDelivery delivery)

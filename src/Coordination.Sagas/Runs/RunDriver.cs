@@ -234,16 +234,19 @@ public sealed class RunDriver
     }
 
     /// <summary>
-    /// Handles a cancellation that has overtaken its submission, as it can after an outage of the broker. It is delivered again after 0.1 s, 0.2 s and so on, and is
-    /// refused if there is no run after 25 s.
+    /// Handles a message whose run is not stored. A request for a joined submission goes on to its run. A cancellation may have overtaken its submission, so it is
+    /// delivered again after 0.1 s, 0.2 s and so on, and is refused if there is no run after 25 s.
     /// </summary>
-    internal void CancelLater(ConsumeContext<CancelRun> context)
+    internal async Task HandleMissingAsync(IRunMessage message, RunDelivery delivery)
     {
-        var (work, cause, team, _) = RunDelivery.Of(context);
+        var (work, cause, team, _) = delivery;
         var times = Envelope.DefaultHops - cause.HopsLeft;
-        if (times is < 0 or >= CancelTimes)
-            throw UnknownRun(context.Message);
-        mail.Again(work, cause, team, context.Message, Backoff.After(times, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue));
+        if (await RunJoins.ReaddressAsync(message, delivery) is { } readdressed)
+            mail.Forward(work, cause, team, readdressed);
+        else if (message is CancelRun && times is >= 0 and < CancelTimes)
+            mail.Again(work, cause, team, message, Backoff.After(times, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue));
+        else
+            throw UnknownRun(message);
     }
 
     /// <summary>Handles a message for a run's steps, whether or not the run is stored yet.</summary>

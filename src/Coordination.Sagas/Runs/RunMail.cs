@@ -263,6 +263,14 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
             }
         );
 
+    /// <summary>Passes a request on to another run on behalf of its original sender, whose rights that run checks.</summary>
+    public void Forward(IUnitOfWork work, Envelope cause, Team? team, IRunMessage request)
+    {
+        var envelope = envelopes.CausedBy(cause) with { RunId = request.RunId, HopsLeft = cause.HopsLeft };
+        var message = ContractOutgoing.To(Wire.RunsEndpoint, request, envelope) with { Urgent = request is CancelRun };
+        work.Send(Team.SentBy(team?.Login, message));
+    }
+
     /// <summary>Defers a submission. It keeps its original send time and causation id.</summary>
     public void Later(IUnitOfWork work, Envelope cause, Team? team, IRunMessage submission, TimeSpan delay) =>
         work.Send(

@@ -20,14 +20,7 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
 
         Event(() => Submitted, e => e.CorrelateById(context => context.Message.RunId));
         Event(() => RerunSubmitted, e => e.CorrelateById(context => context.Message.RunId));
-        Event(
-            () => CancelRequested,
-            e =>
-            {
-                e.CorrelateById(context => context.Message.RunId);
-                e.OnMissingInstance(missing => missing.Execute(driver.CancelLater));
-            }
-        );
+        OfKnownRun(driver, () => CancelRequested);
         Event(
             () => MessageSent,
             e =>
@@ -36,15 +29,15 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
                 e.OnMissingInstance(missing => missing.ExecuteAsync(driver.StoreMessageAsync));
             }
         );
-        OfKnownRun(() => UndoRequested);
-        OfKnownRun(() => StepDone);
-        OfKnownRun(() => StepFailed);
-        OfKnownRun(() => StepProgressed);
-        OfKnownRun(() => InputRequired);
-        OfKnownRun(() => InputAnswered);
-        OfKnownRun(() => StepUndone);
-        OfKnownRun(() => BallotDecided);
-        OfKnownRun(() => TimerDue);
+        OfKnownRun(driver, () => UndoRequested);
+        OfKnownRun(driver, () => StepDone);
+        OfKnownRun(driver, () => StepFailed);
+        OfKnownRun(driver, () => StepProgressed);
+        OfKnownRun(driver, () => InputRequired);
+        OfKnownRun(driver, () => InputAnswered);
+        OfKnownRun(driver, () => StepUndone);
+        OfKnownRun(driver, () => BallotDecided);
+        OfKnownRun(driver, () => TimerDue);
 
         Initially(When(Submitted).ThenAsync(driver.StartAsync), When(RerunSubmitted).ThenAsync(driver.StartAgainAsync));
         DuringAny(
@@ -88,14 +81,16 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
     public Event<RunBallotDecided> BallotDecided { get; private set; } = null!;
     public Event<RunTimerDue> TimerDue { get; private set; } = null!;
 
-    private void OfKnownRun<T>(Expression<Func<Event<T>>> name)
+    private void OfKnownRun<T>(RunDriver driver, Expression<Func<Event<T>>> name)
         where T : class, IRunMessage =>
         Event(
             name,
             e =>
             {
                 e.CorrelateById(context => context.Message.RunId);
-                e.OnMissingInstance(missing => missing.ExecuteAsync(context => throw RunDriver.UnknownRun(context.Message)));
+                e.OnMissingInstance(missing =>
+                    missing.ExecuteAsync(context => driver.HandleMissingAsync(context.Message, RunDelivery.Of(context)))
+                );
             }
         );
 }

@@ -263,6 +263,34 @@ public abstract class When_a_run_is_run_again_from_a_step
     }
 
     [Fact]
+    public async Task A_descendant_with_shared_records_needs_confirmation_also_for_the_whole_plan()
+    {
+        var nested = new Chapter { Child = new Chapter { Child = new Chapter { Record = "fees" } } };
+        var source = await RunAsync(Chain(("a", nested), ("b", Breaks)), "failed");
+        using var ann = host.As("ann");
+
+        (await AgainAsync(source.RunId, "a")).Problems.ToString()!.ShouldContain("shared records (child run of step a)");
+        (await RefusalAsync(ann, source.RunId, new { })).ShouldContain("shared records (child run of step a)");
+        (await PreviewAsync(source.RunId, "b")).ShouldBe("Reused: a. Executed: b.");
+    }
+
+    [Fact]
+    public async Task A_descendant_that_has_not_ended_needs_confirmation_unless_its_step_is_reused()
+    {
+        var later = new Chapter { PaysAt = TimeProvider.System.GetUtcNow().AddDays(1) };
+        var source = (await RunAsync(Chain(("a", later), ("b", Reads)), "completed")).RunId;
+        await Eventually.Until(
+            async () => await host.OneAsync("run_child", "1", "parent_run_id", source) is not null,
+            Patience,
+            "the child run",
+            Stop
+        );
+
+        (await AgainAsync(source, "a")).Problems.ToString()!.ShouldContain("(child run of step a), which has not ended");
+        (await AgainAsync(source, "b")).Status.ShouldBe("completed");
+    }
+
+    [Fact]
     public async Task Large_inputs_and_outputs_outlive_the_source()
     {
         var large = new Chapter { Before = new string('i', 300_000), Pad = 300_000 };

@@ -18,6 +18,12 @@ internal sealed record Chapter
     public bool Asks { get; init; }
     public int Pad { get; init; }
     public Chapter? Child { get; init; }
+
+    /// <summary>A shared record that the step has when it runs as a child.</summary>
+    public string? Record { get; init; }
+
+    /// <summary>Submits a payment for this time, and does not wait for it.</summary>
+    public DateTimeOffset? PaysAt { get; init; }
 }
 
 internal sealed record Written(string Text);
@@ -39,7 +45,7 @@ internal sealed class Same : IAgent<Chapter, Written>
 }
 
 /// <summary>Appends its step's id to the text before it.</summary>
-internal sealed class Writer(Outside outside) : ICompensatingAgent<Chapter, Written>
+internal sealed class Writer(Outside outside, RunClient runs) : ICompensatingAgent<Chapter, Written>
 {
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed);
 
@@ -56,7 +62,12 @@ internal sealed class Writer(Outside outside) : ICompensatingAgent<Chapter, Writ
         if (input.Child is { } child)
         {
             var plan = Plan.Named("part").Step("part", "writer", child, compensateWith: child.Pays ? "writer" : null);
-            await context.CallAsync("part", plan, cancellationToken);
+            await context.CallAsync("part", child.Record is null ? plan : plan.Records(child.Record), cancellationToken);
+        }
+        if (input.PaysAt is { } time)
+        {
+            var payment = Plan.Named("later").Step("pay", "writer", new Chapter { Pays = true });
+            await runs.SubmitAsync(payment, new SubmitOptions { StartAt = time }, cancellationToken);
         }
         return new Written($"{input.Before}{new string('.', input.Pad)}{context.StepId} ");
     }
