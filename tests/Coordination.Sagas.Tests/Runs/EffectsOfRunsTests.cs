@@ -54,6 +54,39 @@ public sealed class A_run_and_its_effects
         run.State["a"].InDoubt.ShouldBeTrue();
     }
 
+    [Fact, Trait("req", "IDM-11")]
+    public void An_attempt_without_a_result_does_not_clear_an_earlier_doubt()
+    {
+        var run = new RunScript(Of(Step("a") with { Retry = Attempts(2) }), jitter: 0);
+        run.Receive(Failed(run, "a", ReasonCode.InDoubt)).Fire(RunTimerKind.Retry, "a").GiveUp("a");
+        (run.State["a"].Status, run.State["a"].InDoubt).ShouldBe((StepStatus.Failed, true));
+    }
+
+    [Theory, Trait("req", "IDM-11")]
+    [InlineData("KEY", false)]
+    [InlineData("OTHER", true)]
+    public void A_step_of_an_ended_run_is_in_doubt_until_its_last_effect_is_resolved(string unknown, bool isInDoubt)
+    {
+        var run = new RunScript(Of(Step("a"))).Ask("a", Doubt).Cancel();
+        run.Journals[new("a", 1, Compensating: false)] = new() { Unknown = [unknown] };
+        run.Answer("a", Doubt).State["a"].InDoubt.ShouldBe(isInDoubt);
+    }
+
+    [Theory, Trait("req", "IDM-11")]
+    [InlineData(true, true, false)]
+    [InlineData(true, false, true)]
+    [InlineData(false, true, true)]
+    public void A_step_that_expires_is_in_doubt_unless_it_has_a_clean_journal_and_no_worker(
+        bool hasJournal,
+        bool hasNoWorker,
+        bool isInDoubt
+    )
+    {
+        var run = new RunScript(Of(Step("a")));
+        run.Journals[new("a", 1, Compensating: false)] = new() { HasJournal = hasJournal, EndedWithoutWorker = hasNoWorker };
+        run.Fire(RunTimerKind.Deadline).Fire(RunTimerKind.Stop).State["a"].InDoubt.ShouldBe(isInDoubt);
+    }
+
     [Fact, Trait("req", "RTY-14")]
     public void What_a_result_lacks_is_in_the_run_s_last_word()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
@@ -52,9 +53,18 @@ internal sealed class RunScript
     /// <summary>The run that has called this one has asked it to undo itself.</summary>
     public bool IsCompensatedWithParent { get; set; }
 
+    /// <summary>What the steps' journals say.</summary>
+    public Dictionary<JournalKey, StepEffects> Journals { get; } = [];
+
     private RunTimer? fired;
 
-    private RunContext Context => new(Now, Jitter, limits) { Poll = Poll, IsCompensatedWithParent = IsCompensatedWithParent };
+    private RunContext Context =>
+        new(Now, Jitter, limits)
+        {
+            Poll = Poll,
+            Journals = Journals.ToImmutableDictionary(),
+            IsCompensatedWithParent = IsCompensatedWithParent,
+        };
 
     public RunScript Receive(IRunMessage message)
     {
