@@ -54,11 +54,12 @@ public sealed class When_a_team_joins_its_run(Street street)
         var plan = Plan.Named("asks").Step("pay", "red-work", new Street.Parcel(5, "ask"));
         var scoped = new SubmitOptions { BusinessScope = $"order/{Guid.NewGuid()}" };
         var run = await street.Shop.SubmitAsync(plan, scoped, Cancel);
-        await street
-            .Shop.WatchAsync(run, cancellationToken: Cancel)
-            .FirstAsync(one => one.Kind == FeedEventKind.Question, Cancel)
-            .AsTask()
-            .WaitAsync(Street.Patience, Cancel);
+        await Eventually.Until(
+            async () => (await TypeAsync("runs", "show", $"{run}")).Contains("runs answer", StringComparison.Ordinal),
+            Street.Patience,
+            "the question",
+            Cancel
+        );
         var joined = await street.Shop.SubmitAsync(plan, scoped, Cancel);
         await Eventually.Until(
             async () => (await street.Shop.GetAsync(joined, Cancel))?.JoinedRunId == run,

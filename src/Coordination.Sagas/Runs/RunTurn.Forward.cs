@@ -99,7 +99,7 @@ internal sealed partial class RunTurn
 
     public void StepFailed(string id, string failureClass, string reason, string? detail, string? incidentId, long? retryAfterMs = null)
     {
-        declaredFailed = IsDeclared(failureClass, reason) ? id : null;
+        declaredFailed = IsDeclared(failureClass, reason) && !CrashLimit.IsDetail(detail) ? id : null;
         Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || HasDoubtOutsideJournal(s) });
         if (run.Ending is null && reason is ReasonCode.UnsupportedVersion or ReasonCode.VersionSkew)
             WaitForAnother(id, StepStatus.RetryWait, reason, detail, incidentId);

@@ -150,11 +150,7 @@ internal sealed class AttemptRunner(
         var (agent, claim) = (attempt.Agent, attempt.Claim);
         if (claim.Crashes > options.MaxCrashes)
         {
-            var verdict = new Verdict(
-                FailureClass.Permanent,
-                ReasonCode.NonRetryable,
-                $"{claim.Crashes} workers were lost while executing this attempt. The attempt may be crashing them."
-            );
+            var verdict = new Verdict(FailureClass.Permanent, ReasonCode.NonRetryable, CrashLimit.Detail(claim.Crashes));
             return (Failed(verdict), Task.CompletedTask);
         }
 

@@ -105,6 +105,17 @@ public sealed class A_run_and_its_effects
         (run.State["a"].Reason, run.State["a"].Detail).ShouldBe((ReasonCode.Degraded, "missing: the letter"));
     }
 
+    [Theory, Trait("req", "IDM-11")]
+    [InlineData("6 workers were lost while executing this attempt. The attempt may be crashing them.", true)]
+    [InlineData("The bank refused the payment.", false)]
+    public void A_pivot_with_a_successful_effect_is_in_doubt_at_the_crash_limit_but_not_when_its_agent_fails(string detail, bool isInDoubt)
+    {
+        var run = new RunScript(Of(Step("a") with { Pivot = true }));
+        run.Journals[new("a", 1, Compensating: false)] = new() { HasJournal = true, HasSucceeded = true };
+        run.Receive(Failed(run, "a", ReasonCode.NonRetryable) with { Class = FailureClass.Permanent, Detail = detail });
+        run.State["a"].InDoubt.ShouldBe(isInDoubt);
+    }
+
     private static StepFailed Failed(RunScript run, string step, string reason) =>
         new()
         {
