@@ -1,4 +1,5 @@
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Microsoft.Extensions.Logging;
 
@@ -7,9 +8,19 @@ namespace Coordination.Workers;
 /// <summary>Builds the messages that carry a step's replies to the run, and votes to the ballot.</summary>
 internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity, ILogger<Answers> logger)
 {
-    /// <summary>Builds the reply's message. A reply that is too large becomes a failure.</summary>
+    /// <summary>Builds the reply's message. A reply that is too large, or a question that the host would refuse, becomes a failure.</summary>
     public OutgoingMessage Of(StepCommand command, Envelope asked, ref StepReply reply, AgentRegistration agent)
     {
+        if (reply.Message is InputRequired question && ContractRules.Check(question) is [var problem, ..])
+        {
+            var refusal = new PermanentFailure(
+                $"The question cannot be asked ({problem.Path}): {problem.Message}",
+                ReasonCode.ContractInvalid
+            );
+            var verdict = new Verdict(FailureClass.Permanent, ReasonCode.ContractInvalid, refusal.Message);
+            reply = AttemptFailures.Fail(logger, agent, command, verdict, refusal);
+        }
+
         try
         {
             return To(command, asked, agent, reply.Message);
