@@ -18,6 +18,11 @@ public sealed partial class The_description_of_the_api
     public async Task It_is_the_one_that_was_read()
     {
         var document = await DocumentAsync();
+        // ASP.NET Core sorts the schemas in the current culture.
+        var schemas = document["components"]!["schemas"]!.AsObject();
+        var sorted = schemas.OrderBy(schema => schema.Key, StringComparer.Ordinal).ToList();
+        schemas.Clear();
+        sorted.ForEach(schemas.Add);
         SnapshotFile.ShouldMatch(document.ToJsonString(Laid), "../../../docs/reference/monitor-openapi.json");
     }
 #endif
