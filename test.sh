@@ -17,7 +17,7 @@ answers. Otherwise they are private processes, whose packages are installed with
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
 Node.js, ShellCheck and, except for --unit, Chromium, its fonts and Python's pika with apt-get if these are missing.
 
-  --all           every test except the long forms, in about half an hour; the servers are chosen as for the short run
+  --all           every test except the long forms, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
