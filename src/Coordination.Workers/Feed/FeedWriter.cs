@@ -14,8 +14,8 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
     private static readonly TimeSpan LockedPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan FailurePause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The longest that a step's end waits for its text.</summary>
-    private static readonly TimeSpan LongestClose = TimeSpan.FromSeconds(2);
+    /// <summary>The longest that a step's end waits for its text. It equals the default command timeout, so a slow database loses no text.</summary>
+    private static readonly TimeSpan LongestClose = TimeSpan.FromSeconds(30);
 
     private readonly FeedStore store = FeedStore.Of(units);
     private readonly BlockedFeeds blocked = new(FeedStore.Of(units));
@@ -43,7 +43,7 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
         }
     }
 
-    /// <summary>Stores the rest of an attempt's text, so that it precedes the step's end. It never throws, and gives up if the database fails or is slow.</summary>
+    /// <summary>Stores the rest of an attempt's text, so that it precedes the step's end. It never throws, and gives up if the database fails or does not respond.</summary>
     public async Task CloseAsync(AttemptFeed feed, bool isComplete)
     {
         if (feed.Close(isComplete) is not { } delivered)

@@ -42,7 +42,12 @@ public abstract class LoopContract(bool onServers)
         await fleet.SubmitAsync(PlanOf(new Job(Then: "batch", Left: 199)));
         await fleet.SubmitAsync(PlanOf(new Job(Then: "acts", Left: 60)));
 
-        await fleet.UntilAsync("SELECT count(*) = 660 FROM run WHERE status = 'Completed'");
+        // The deadline applies to progress, because the total time depends on the machine.
+        for (var runs = 60; runs <= 660; runs += 60)
+            await fleet.UntilAsync($"SELECT count(*) >= {runs} FROM run");
+        for (var runs = 60; runs <= 660; runs += 60)
+            await fleet.UntilAsync($"SELECT count(*) >= {runs} FROM run WHERE status = 'Completed'");
+        (await fleet.NumberAsync("SELECT count(*) FROM run")).ShouldBe(660);
         (await fleet.NumberAsync("SELECT count(*) FROM spend_alert WHERE kind <> 'expensive-chain'")).ShouldBe(0);
     }
 

@@ -92,6 +92,31 @@ public sealed class A_locked_row
         (await fleet.CountAsync(Published, blocked)).ShouldBe(1);
     }
 
+    [Fact]
+    public async Task Delays_the_end_of_a_step_instead_of_dropping_its_text()
+    {
+        await using var fleet = await Listeners.CreateAsync(onServers: true);
+        var run = await fleet.SubmitAsync(
+            async (context, token) =>
+            {
+                context.Publish("before ");
+                await proceed.Task.WaitAsync(token);
+                context.Publish("after");
+                return "";
+            }
+        );
+        await fleet.UntilAsync("feed_step WHERE run_id = @run", run);
+        await using var application = await LockAsync(fleet.Units, "SELECT 1 FROM coordination.feed_step FOR UPDATE");
+        proceed.SetResult();
+
+        await Should.ThrowAsync<TimeoutException>(() => fleet.OutputAsync(run).WaitAsync(TimeSpan.FromSeconds(5), Token));
+        await application.CommitAsync(Token);
+
+        var feed = await fleet.Runs.WatchAsync(run, after: null, Token).ToListAsync(Token);
+        feed.ShouldNotContain(item => item.Kind == FeedEventKind.Gap);
+        string.Concat(feed.Select(item => item.Text)).ShouldBe("before after");
+    }
+
     [Fact, Trait("req", "OBX-02")]
     public async Task Lets_the_rest_of_its_group_commit_and_is_written_once_when_it_is_free()
     {
