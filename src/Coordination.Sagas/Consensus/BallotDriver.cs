@@ -49,6 +49,8 @@ public sealed class BallotDriver
         this.logger = logger;
     }
 
+    internal ILogger Logger => logger;
+
     /// <summary>A ballot that is not stored yet: checks it, then opens or refuses it.</summary>
     internal async Task OpenAsync(BehaviorContext<BallotSaga, OpenBallot> context)
     {
@@ -225,7 +227,7 @@ public sealed class BallotDriver
         TimeSpan pause
     )
     {
-        saga.Store(decision.Next);
+        saga.Store(decision.Next, isRefusal: decision.Refusal is not null);
         store.Post(work, saga, decision);
         mail.Post(work, saga, before, decision, cause, now, pause);
         if (decision.Next.Status == BallotStatus.Decided && before?.Status != BallotStatus.Decided)

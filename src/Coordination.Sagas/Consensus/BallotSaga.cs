@@ -1,12 +1,13 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Coordination.Sagas.Transitions;
 using MassTransit;
 
 namespace Coordination.Sagas.Consensus;
 
 /// <summary>A ballot's row: what may be read while votes are sealed in columns of its own, the rest as JSON.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BallotSaga : SagaStateMachineInstance
+public sealed class BallotSaga : SagaStateMachineInstance, IDecidingSaga
 {
     /// <summary>The ballot's id.</summary>
     public Guid CorrelationId { get; set; }
@@ -65,13 +66,16 @@ public sealed class BallotSaga : SagaStateMachineInstance
     /// <summary>The opening was refused: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
+    StatusDecision? IDecidingSaga.Decision { get; set; }
+
     internal BallotState Load() =>
         JsonSerializer.Deserialize(Progress, BallotJson.Default.BallotState)! with
         {
             Opening = JsonSerializer.Deserialize(Opening, BallotJson.Default.BallotOpening)!,
         };
 
-    internal void Store(BallotState state)
+    /// <summary>Stores everything but the status, which it leaves to the state machine.</summary>
+    internal void Store(BallotState state, bool isRefusal = false)
     {
         if (Opening.Length == 0)
         {
@@ -85,7 +89,7 @@ public sealed class BallotSaga : SagaStateMachineInstance
             Voters = opening.Seats.Length;
             OpenedAt = opening.OpenedAt;
         }
-        Status = state.Status.ToString();
+        ((IDecidingSaga)this).Decision = new StatusDecision(state.Status.ToString(), isRefusal);
         Round = state.Round;
         EndsAt = state.EndsAt;
         Outcome = state.Status == BallotStatus.Voting ? null : state.Outcome;

@@ -95,6 +95,9 @@ public sealed record Decision
 
     /// <summary>The journals that the decision depends on and that the context lacked.</summary>
     internal IReadOnlyCollection<JournalKey> NeededJournals { get; init; } = [];
+
+    /// <summary>The changes of step statuses, in order.</summary>
+    internal IReadOnlyList<StepTransition> StepTransitions { get; init; } = [];
 }
 
 /// <summary>What a decision may know besides state and message.</summary>

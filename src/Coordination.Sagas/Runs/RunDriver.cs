@@ -55,6 +55,8 @@ public sealed class RunDriver
         messages = new MessageIntake(mail, ends, logger);
     }
 
+    internal ILogger Logger => logger;
+
     /// <summary>Handles the submission of a run that is not stored yet.</summary>
     internal async Task StartAsync(BehaviorContext<RunSaga, SubmitRun> context)
     {

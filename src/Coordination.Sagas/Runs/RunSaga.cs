@@ -2,13 +2,14 @@ using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Transitions;
 using MassTransit;
 
 namespace Coordination.Sagas.Runs;
 
 /// <summary>A run's row. Apart from the saga's bookkeeping it holds a <see cref="RunState"/>, which this class maps to and from columns.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RunSaga : SagaStateMachineInstance
+public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
 {
     private bool needsNewerHost;
 
@@ -102,6 +103,8 @@ public sealed class RunSaga : SagaStateMachineInstance
     /// <summary>The submission was refused or joined another run: there is nothing to store.</summary>
     internal bool IsNothing { get; set; }
 
+    StatusDecision? IDecidingSaga.Decision { get; set; }
+
     internal RunState Load(RecentPlans? plans = null)
     {
         var contents = Content is null ? [] : JsonSerializer.Deserialize(Content, RunJson.Default.DictionaryStringStepContent)!;
@@ -126,7 +129,8 @@ public sealed class RunSaga : SagaStateMachineInstance
         };
     }
 
-    internal void Store(RunState state)
+    /// <summary>Stores everything but the status, which it leaves to the state machine.</summary>
+    internal void Store(RunState state, bool isRefusal = false)
     {
         if (Plan.Length == 0)
         {
@@ -141,7 +145,7 @@ public sealed class RunSaga : SagaStateMachineInstance
         StoodUntil = state.StoodUntil;
         var contents = state.Steps.Where(StepContent.Has).ToDictionary(s => s.Id, StepContent.Of, StringComparer.Ordinal);
         var undone = CompensatedWork.Of(state);
-        Status = state.Status.ToString();
+        ((IDecidingSaga)this).Decision = new StatusDecision(state.Status.ToString(), isRefusal);
         Steps = JsonSerializer.Serialize(state.Steps, RunJson.Default.ImmutableArrayStepState);
         Content = contents.Count == 0 ? null : JsonSerializer.Serialize(contents, RunJson.Default.DictionaryStringStepContent);
         EndedAt = state.EndedAt;

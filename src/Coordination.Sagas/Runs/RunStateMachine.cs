@@ -2,58 +2,100 @@ using System.ComponentModel;
 using System.Linq.Expressions;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
+using Coordination.Sagas.Transitions;
 using MassTransit;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// The MassTransit state machine of a run. It only correlates messages with rows. <see cref="RunRules"/> handles them in every state, so the machine has no transitions
-/// of its own and no message is ever unexpected.
+/// Declares the life cycle of a run. <see cref="RunRules"/> decides about each event, and the machine makes the transition. A run passes over
+/// <see cref="Cancelling"/> and <see cref="Compensating"/> if it has nothing to stop or compensate. <see cref="StepLifeCycle"/> has the statuses of its steps.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
 {
+    private readonly RunDriver driver;
+    private readonly ILogger logger;
+
     public RunStateMachine(RunDriver driver)
+        : this(driver, driver.Logger) { }
+
+    internal RunStateMachine(RunDriver driver, ILogger logger)
     {
+        (this.driver, this.logger) = (driver, logger);
         InstanceState(run => run.Status);
         SetCompleted(context => Task.FromResult(context.Saga.IsNothing));
+        CorrelateEvents();
 
-        Event(() => Submitted, e => e.CorrelateById(context => context.Message.RunId));
-        Event(() => RerunSubmitted, e => e.CorrelateById(context => context.Message.RunId));
-        OfKnownRun(driver, () => CancelRequested);
-        Event(
-            () => MessageSent,
-            e =>
-            {
-                e.CorrelateById(context => context.Message.RunId);
-                e.OnMissingInstance(missing => missing.ExecuteAsync(driver.StoreMessageAsync));
-            }
+        // A rejected, deferred or joined submission makes no transition, and no run is stored.
+        Initially(
+            When(Submitted).Decide(context => driver.StartAsync(context), logger).TransitionToOneOf(Running, Compensating, Partial, Failed),
+            When(RerunSubmitted)
+                .Decide(context => driver.StartAgainAsync(context), logger)
+                .TransitionToOneOf(Running, Compensating, Partial, Failed)
         );
-        OfKnownRun(driver, () => UndoRequested);
-        OfKnownRun(driver, () => StepDone);
-        OfKnownRun(driver, () => StepFailed);
-        OfKnownRun(driver, () => StepProgressed);
-        OfKnownRun(driver, () => InputRequired);
-        OfKnownRun(driver, () => InputAnswered);
-        OfKnownRun(driver, () => StepUndone);
-        OfKnownRun(driver, () => BallotDecided);
-        OfKnownRun(driver, () => TimerDue);
 
-        Initially(When(Submitted).ThenAsync(driver.StartAsync), When(RerunSubmitted).ThenAsync(driver.StartAgainAsync));
+        During(
+            Running,
+            Decide(StepDone).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
+            Decide(StepFailed).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
+            Decide(InputRequired).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
+            Decide(InputAnswered).TransitionToOneOf(Compensating, Failed, Expired),
+            Decide(BallotDecided).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
+            Decide(TimerDue).TransitionToOneOf(Compensating, Completed, Partial, Failed, Expired),
+            Decide(CancelRequested).TransitionToOneOf(Cancelling, Compensating, Cancelled, Failed),
+            Refuse(StepUndone),
+            Refuse(UndoRequested)
+        );
+
+        // The run waits for its running steps and child runs to stop. It fails if a compensation fails.
+        During(
+            Cancelling,
+            Decide(StepDone).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Decide(StepFailed).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Decide(InputRequired).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Decide(TimerDue).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Decide(CancelRequested).TransitionToOneOf(Compensating, Cancelled, Failed),
+            Refuse(InputAnswered),
+            Refuse(BallotDecided),
+            Refuse(StepUndone),
+            Refuse(UndoRequested)
+        );
+
+        // A failing run ends as Partial if its pivot completes before the run can stop it.
+        During(
+            Compensating,
+            Decide(StepUndone).TransitionToOneOf(Failed, Cancelled, Expired),
+            Decide(StepDone).TransitionToOneOf(Partial, Failed, Expired),
+            Decide(StepFailed).TransitionToOneOf(Partial, Failed, Cancelled, Expired),
+            Decide(InputRequired).TransitionToOneOf(Partial, Failed, Expired),
+            Decide(TimerDue).TransitionToOneOf(Partial, Failed, Cancelled, Expired),
+            Decide(CancelRequested).TransitionToOneOf(Partial, Failed, Cancelled, Expired),
+            Refuse(InputAnswered),
+            Refuse(BallotDecided),
+            Refuse(UndoRequested)
+        );
+
+        // The status is final, but compensation can continue or be requested, and a person can resolve an effect in doubt.
+        During(
+            [Completed, Partial, Failed, Cancelled, Expired],
+            Decide(UndoRequested),
+            Decide(StepUndone),
+            Decide(StepFailed),
+            Decide(InputAnswered),
+            Decide(TimerDue),
+            Refuse(StepDone),
+            Refuse(InputRequired),
+            Refuse(BallotDecided),
+            Refuse(CancelRequested)
+        );
+
         DuringAny(
-            When(Submitted).ThenAsync(driver.HandleAsync),
-            Ignore(RerunSubmitted),
-            When(CancelRequested).ThenAsync(driver.HandleAsync),
-            When(MessageSent).ThenAsync(driver.StoreMessageAsync),
-            When(UndoRequested).ThenAsync(driver.HandleAsync),
-            When(StepDone).ThenAsync(driver.HandleAsync),
-            When(StepFailed).ThenAsync(driver.HandleAsync),
-            When(StepProgressed).ThenAsync(driver.HandleAsync),
-            When(InputRequired).ThenAsync(driver.HandleAsync),
-            When(InputAnswered).ThenAsync(driver.HandleAsync),
-            When(StepUndone).ThenAsync(driver.HandleAsync),
-            When(BallotDecided).ThenAsync(driver.HandleAsync),
-            When(TimerDue).ThenAsync(driver.HandleAsync)
+            Decide(Submitted),
+            Decide(StepProgressed),
+            When(MessageSent).ThenAsync(context => driver.StoreMessageAsync(context)),
+            Ignore(RerunSubmitted)
         );
     }
 
@@ -81,7 +123,38 @@ public sealed class RunStateMachine : MassTransitStateMachine<RunSaga>
     public Event<RunBallotDecided> BallotDecided { get; private set; } = null!;
     public Event<RunTimerDue> TimerDue { get; private set; } = null!;
 
-    private void OfKnownRun<T>(RunDriver driver, Expression<Func<Event<T>>> name)
+    private EventActivityBinder<RunSaga, T> Decide<T>(Event<T> received)
+        where T : class, IRunMessage => When(received).Decide(context => driver.HandleAsync(context), logger);
+
+    /// <summary>Unlike <c>Ignore</c>, this still checks the sender, and lets the rules record the late or unexpected message.</summary>
+    private EventActivityBinder<RunSaga, T> Refuse<T>(Event<T> received)
+        where T : class, IRunMessage => When(received).Decide(context => driver.HandleAsync(context), logger, mustRefuse: true);
+
+    private void CorrelateEvents()
+    {
+        Event(() => Submitted, e => e.CorrelateById(context => context.Message.RunId));
+        Event(() => RerunSubmitted, e => e.CorrelateById(context => context.Message.RunId));
+        OfKnownRun(() => CancelRequested);
+        Event(
+            () => MessageSent,
+            e =>
+            {
+                e.CorrelateById(context => context.Message.RunId);
+                e.OnMissingInstance(missing => missing.ExecuteAsync(context => driver.StoreMessageAsync(context)));
+            }
+        );
+        OfKnownRun(() => UndoRequested);
+        OfKnownRun(() => StepDone);
+        OfKnownRun(() => StepFailed);
+        OfKnownRun(() => StepProgressed);
+        OfKnownRun(() => InputRequired);
+        OfKnownRun(() => InputAnswered);
+        OfKnownRun(() => StepUndone);
+        OfKnownRun(() => BallotDecided);
+        OfKnownRun(() => TimerDue);
+    }
+
+    private void OfKnownRun<T>(Expression<Func<Event<T>>> name)
         where T : class, IRunMessage =>
         Event(
             name,

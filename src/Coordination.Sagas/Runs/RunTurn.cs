@@ -8,6 +8,7 @@ namespace Coordination.Sagas.Runs;
 internal sealed partial class RunTurn(RunState state, RunContext context)
 {
     private readonly List<RunAction> actions = [];
+    private readonly List<StepTransition> stepTransitions = [];
     private readonly Dictionary<string, PlanStep> plan = state.Plan.Steps.ToDictionary(s => s.Id, StringComparer.Ordinal);
     private readonly Dictionary<string, int> index = state
         .Steps.Select((s, i) => (s.Id, i))
@@ -36,6 +37,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             RefusalDetail = refusalDetail,
             NeedsChildren = needsChildren,
             NeededJournals = neededJournals,
+            StepTransitions = stepTransitions,
         };
     }
 
@@ -228,6 +230,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
     private StepState Update(string id, Func<StepState, StepState> change)
     {
         var changed = change(At(id));
+        if (changed.Status != At(id).Status)
+            stepTransitions.Add(new StepTransition(id, At(id).Status, changed.Status));
         if (changed.Wait is not null && (changed.Status, changed.Attempt) != (At(id).Status, At(id).Attempt))
             changed = changed with { Wait = null };
         if (changed is { QuestionEndsAt: not null, Status: not StepStatus.InputWait })

@@ -1,5 +1,6 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Transitions;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Sagas.Runs;
@@ -40,7 +41,9 @@ internal sealed class RunWriter(
             foreach (var child in children)
                 mail.StopChild(work, saga, cause, child, stop.Force);
         }
-        saga.Store(next);
+        saga.Store(next, isRefusal: decision.Refusal is not null);
+        foreach (var (stepId, from, to) in decision.StepTransitions.Where(transition => !transition.IsDeclared))
+            logger.UndeclaredTransition($"Step {stepId} of run", next.RunId, $"{from}", $"{to}", $"message {cause.MessageId}");
         foreach (var open in decision.Actions.OfType<RunAction.OpenBallot>())
             store.Chains.Opened(work, open.Ballot.BallotId, saga);
         List<HistoryEntry> entries = [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)];

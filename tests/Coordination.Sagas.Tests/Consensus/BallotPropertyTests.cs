@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Sagas.Tests.LifeCycles;
 using CsCheck;
 
 namespace Coordination.Sagas.Tests.Consensus;
@@ -53,25 +54,29 @@ public sealed class BallotPropertyTests
             );
 
     [Fact]
-    public void Random_ballots_end_in_every_way()
+    public void Random_ballots_end_in_every_way_and_take_every_declared_transition()
     {
+        var untaken = Declaration.OfBallots.Transitions.ToHashSet();
         var (outcomes, ways, kinds) = (new HashSet<string>(), new HashSet<string>(), new HashSet<string>());
         // Until each has been seen, and no longer.
         for (
             var seed = 0;
-            seed < 1_000 && (outcomes.Count < Outcomes.Length || ways.Count < Ways.Length || kinds.Count < Kinds.Length);
+            seed < 5_000
+                && (untaken.Count > 0 || outcomes.Count < Outcomes.Length || ways.Count < Ways.Length || kinds.Count < Kinds.Length);
             seed++
         )
         {
             var random = new Random(seed);
-            var world = new RandomBallot(random);
+            var world = new RandomBallot(random, checksEveryState: false);
             for (var i = 0; i < 25; i++)
                 world.Happen(random.Next());
             var ballot = world.LetEveryTimerFire();
             outcomes.Add(ballot.Decision!.Outcome);
             ways.Add(ballot.Decision.DecidedBy);
             kinds.UnionWith(ballot.Record.Select(line => line.Kind));
+            untaken.ExceptWith(ballot.Transitions);
         }
+        untaken.ShouldBeEmpty();
         outcomes.ShouldBe(Outcomes, ignoreOrder: true);
         ways.ShouldBe(Ways, ignoreOrder: true);
         kinds.ShouldBe(Kinds, ignoreOrder: true);

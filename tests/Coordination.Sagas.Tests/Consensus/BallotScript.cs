@@ -3,6 +3,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Coordination.Sagas.Tests.LifeCycles;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
@@ -11,13 +12,17 @@ internal sealed class BallotScript
 {
     private readonly List<BallotAction> all = [];
     private readonly List<(string Text, string Hash)> lines = [];
+    private readonly bool checksEveryState;
     private int votes;
 
-    public BallotScript(BallotOpening opening)
+    /// <param name="opening">The ballot.</param>
+    /// <param name="checksEveryState">Whether to audit the whole record after each message, which takes quadratic time.</param>
+    public BallotScript(BallotOpening opening, bool checksEveryState = true)
     {
+        this.checksEveryState = checksEveryState;
         Now = opening.OpenedAt;
         State = null!;
-        Apply(() => BallotRules.Open(opening));
+        Apply(nameof(OpenBallot), () => BallotRules.Open(opening));
     }
 
     /// <summary>Opens a ballot of v0, v1 and so on.</summary>
@@ -31,6 +36,7 @@ internal sealed class BallotScript
         return new BallotScript(opening!);
     }
 
+    public HashSet<Transition> Transitions { get; } = [];
     public BallotState State { get; private set; }
     public DateTimeOffset Now { get; private set; }
 
@@ -148,14 +154,13 @@ internal sealed class BallotScript
     public BallotScript Receive(IBallotMessage message, string? user = null, bool fromHere = false)
     {
         var before = State;
-        Apply(() => BallotRules.Decide(before, message, new VerifiedSender(user, fromHere), Now));
+        Apply(message.GetType().Name, () => BallotRules.Decide(before, message, new VerifiedSender(user, fromHere), Now));
         return this;
     }
 
-    private void Apply(Func<BallotDecision> decide)
+    private void Apply(string message, Func<BallotDecision> decide)
     {
         var (before, decision) = (State, decide());
-        TextOf(decide()).ShouldBe(TextOf(decision), "the same decision twice");
         (State, Last, Refusal, RefusalDetail) = (decision.Next, decision.Actions, decision.Refusal, decision.RefusalDetail);
         all.AddRange(decision.Actions);
         foreach (var append in decision.Actions.OfType<BallotAction.Append>())
@@ -163,8 +168,15 @@ internal sealed class BallotScript
             append.Seq.ShouldBe(lines.Count + 1);
             lines.Add((append.Text, append.Hash));
         }
-        BallotAudit.Faults(lines, State.RecordHash).ShouldBeEmpty();
-        BallotInvariants.ShouldHold(before, State, all);
+        var taken = new Transition(before?.Status.ToString() ?? Declaration.Initial, message, $"{State.Status}");
+        Declaration.OfBallots.Violation(taken, Refusal is not null).ShouldBeNull();
+        Transitions.Add(taken);
+        if (checksEveryState)
+        {
+            TextOf(decide()).ShouldBe(TextOf(decision), "the same decision twice");
+            BallotAudit.Faults(lines, State.RecordHash).ShouldBeEmpty();
+            BallotInvariants.ShouldHold(before, State, all);
+        }
     }
 
     private static string TextOf(BallotDecision decision) =>

@@ -11,12 +11,12 @@ internal sealed class RandomBallot
     private readonly BallotScript ballot;
     private readonly string[] names;
 
-    public RandomBallot(Random random)
+    public RandomBallot(Random random, bool checksEveryState = true)
     {
         BallotOpening? opening;
         do opening = Host(random, out var message).TryOpen(message).Opening;
         while (opening is null);
-        ballot = new BallotScript(opening);
+        ballot = new BallotScript(opening, checksEveryState);
         names = [.. opening.Seats.Select(seat => seat.Elector.Voter), "judge", "stranger"];
     }
 
@@ -24,6 +24,9 @@ internal sealed class RandomBallot
     {
         ballot.Wait(TimeSpan.FromMilliseconds(choice % 7));
         var pick = choice / 16;
+        // The next message overtakes the phase's timer.
+        if (choice % 19 == 0 && ballot.State.EndsAt > ballot.Now)
+            ballot.Wait(ballot.State.EndsAt.Value - ballot.Now);
         switch (choice % 16)
         {
             case <= 8:

@@ -4,6 +4,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Transitions;
 using Coordination.Testing;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection;
@@ -175,14 +176,20 @@ internal sealed class RunHost : IAsyncDisposable
     public Task<IReadOnlyList<Guid>> BodiesAsync() =>
         Units.QueryAsync(new Statement($"SELECT run_id FROM {Sql.Table("stored_body")}"), row => Sql.ReadGuid(row, 0));
 
+    public RunStateMachine Machine => host.Services.GetRequiredService<RunStateMachine>();
+
+    public TestOutputLogs Logs => host.Services.GetServices<ILoggerProvider>().OfType<TestOutputLogs>().Single();
+
     public RunRetention Retention => host.Services.GetRequiredService<RunRetention>();
 
     public IUnitOfWorkFactory Units => host.Services.GetRequiredService<IUnitOfWorkFactory>();
 
     public async ValueTask DisposeAsync()
     {
+        var logs = Logs;
         await host.StopAsync();
         host.Dispose();
+        logs.UndeclaredTransitions.ShouldBeEmpty();
     }
 
     private SqlDialect Sql => Units.Dialect;
@@ -277,6 +284,8 @@ internal sealed class ScriptedAgent : IConsumer<ExecuteStep>, IConsumer<Compensa
 /// <summary>Shows what the host logs beside the test that caused it.</summary>
 internal sealed class TestOutputLogs : ILoggerProvider, ILogger
 {
+    public ConcurrentQueue<string> UndeclaredTransitions { get; } = new();
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public IDisposable? BeginScope<TState>(TState state)
@@ -290,7 +299,13 @@ internal sealed class TestOutputLogs : ILoggerProvider, ILogger
         TState state,
         Exception? exception,
         Func<TState, Exception?, string> formatter
-    ) => TestContext.Current.TestOutputHelper?.WriteLine($"{logLevel}: {formatter(state, exception)} {exception}");
+    )
+    {
+        var line = $"{logLevel}: {formatter(state, exception)} {exception}";
+        if (eventId.Name == nameof(DeclaredTransitions.UndeclaredTransition))
+            UndeclaredTransitions.Enqueue(line);
+        TestContext.Current.TestOutputHelper?.WriteLine(line);
+    }
 
     public void Dispose() { }
 }

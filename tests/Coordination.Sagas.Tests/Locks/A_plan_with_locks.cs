@@ -1,6 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 using Coordination.Sagas.Tests.Runs;
 using Coordination.Store;
 
@@ -176,6 +177,6 @@ public sealed class A_plan_with_locks
                 )
                 .Next;
 
-        public Decision Decide(IRunMessage message) => RunRules.Decide(State, message, Known);
+        public Decision Decide(IRunMessage message) => CheckedRules.Decide(State, message, Known);
     }
 }

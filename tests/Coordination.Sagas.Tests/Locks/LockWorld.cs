@@ -3,6 +3,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 using Coordination.Sagas.Tests.Runs;
 
 namespace Coordination.Sagas.Tests.Locks;
@@ -169,7 +170,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
             Called = [],
             Outer = row.Locks is null ? null : ParentRun.HolderOf(step!, row.Steps, row.Locks),
         };
-        await DecideAsync(run, facts => RunRules.Start(plan.Submit() with { RunId = run.Id }, facts), known, isWake: false);
+        await DecideAsync(run, facts => CheckedRules.Start(plan.Submit() with { RunId = run.Id }, facts), known, isWake: false);
     }
 
     private async Task<bool> WorkAsync()
@@ -285,7 +286,7 @@ internal sealed class LockWorld(int seed, bool losesWakeUps)
             IsCompensatedWithParent = run.Caller?.State.Called.Any(one => one.RunId == run.Id && one.IsAsked is true) is true,
             Called = [.. runs.Where(child => child.Caller == run).Select(child => child.AsChild)],
         };
-        await DecideAsync(run, facts => RunRules.Decide(before, message, facts), known, message is RunTimerDue { Kind: LockWake.Kind });
+        await DecideAsync(run, facts => CheckedRules.Decide(before, message, facts), known, message is RunTimerDue { Kind: LockWake.Kind });
         if (run.Caller is { } caller && RunDriver.TellsCaller(before, run.State, message))
             messages.Add(
                 (

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 
 namespace Coordination.Sagas.Tests.Runs;
 
@@ -16,7 +17,7 @@ internal sealed class RunScript
         Jitter = jitter;
         Submission = plan.Submit() with { StartAtUnixMs = startAt?.ToUnixTimeMilliseconds() };
         State = null!;
-        Apply(RunRules.Start(Submission, Context));
+        Apply(CheckedRules.Start(Submission, Context));
     }
 
     public SubmitRun Submission { get; }
@@ -83,9 +84,9 @@ internal sealed class RunScript
     }
 
     private Decision Decide(IRunMessage message, RunContext known) =>
-        RunRules.Decide(State, message, known) is { NeedsChildren: false } decision
+        CheckedRules.Decide(State, message, known) is { NeedsChildren: false } decision
             ? decision
-            : RunRules.Decide(State, message, known with { Called = [.. Called] });
+            : CheckedRules.Decide(State, message, known with { Called = [.. Called] });
 
     public RunScript Complete(string step, string output = "{}", int? attempt = null) =>
         Receive(

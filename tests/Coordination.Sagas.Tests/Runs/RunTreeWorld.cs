@@ -1,6 +1,7 @@
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 
 namespace Coordination.Sagas.Tests.Runs;
 
@@ -148,7 +149,7 @@ internal sealed class RunTreeWorld
         var run = new Node(runs.Count, caller, step, isCalledToUndo, depth);
         runs.Add(run);
         var submission = plan.Submit() with { RunId = run.Id };
-        run.Take(RunRules.Start(submission, new RunContext(now, 0.5, limits) { Latest = caller?.State.DeadlineAt, Called = [] }));
+        run.Take(CheckedRules.Start(submission, new RunContext(now, 0.5, limits) { Latest = caller?.State.DeadlineAt, Called = [] }));
         run.CallsOf = plan.Steps.ToDictionary(
             one => one.Id,
             _ => depth < MostLevels && !isCalledToUndo && choices.Count > 0 ? Next(3) : 0,
@@ -298,9 +299,16 @@ internal sealed class RunTreeWorld
         {
             IsCompensatedWithParent = message is UndoRun && run is { Caller.Row.Ending: { } ending } && ChildRows.Asks(ending, run.Id),
         };
-        var decision = RunRules.Decide(before, message, known);
+        var decision = CheckedRules.Decide(before, message, known);
         if (decision.NeedsChildren)
-            decision = RunRules.Decide(before, message, known with { Called = [.. runs.Where(one => IsCalled(one, run)).Select(Found)] });
+            decision = CheckedRules.Decide(
+                before,
+                message,
+                known with
+                {
+                    Called = [.. runs.Where(one => IsCalled(one, run)).Select(Found)],
+                }
+            );
         run.Take(decision);
         foreach (var action in decision.Actions)
         {
@@ -362,7 +370,7 @@ internal sealed class RunTreeWorld
         public void Take(Decision decision)
         {
             State = decision.Next;
-            Row = new RunSaga { CorrelationId = Id };
+            Row = new RunSaga { CorrelationId = Id, Status = $"{State.Status}" };
             Row.Store(State);
             Stopped.UnionWith(decision.Actions.OfType<RunAction.CancelStep>().Select(stop => (stop.StepId, stop.Attempt)));
             Ends += decision

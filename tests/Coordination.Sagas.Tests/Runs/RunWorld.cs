@@ -2,6 +2,7 @@ using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 
 namespace Coordination.Sagas.Tests.Runs;
 
@@ -39,7 +40,7 @@ internal sealed class RunWorld
         submission = plan.Submit();
         this.plan = plan.Steps.ToDictionary(s => s.Id);
         state = null!;
-        Take(() => RunRules.Start(submission, new RunContext(now, jitter, limits)), null);
+        Take(() => CheckedRules.Start(submission, new RunContext(now, jitter, limits)), null);
     }
 
     public void Happen(int choice)
@@ -191,7 +192,7 @@ internal sealed class RunWorld
         // One that is delivered again has fired again, whatever is stored under its name by now.
         if (message is RunTimerDue { Kind: var kind } due)
             fired = new RunTimer(RunTimer.Parse(kind)!.Value, due.StepId, due.Attempt);
-        Take(() => RunRules.Decide(before, message, new RunContext(now, jitter, limits) { Poll = look }), before);
+        Take(() => CheckedRules.Decide(before, message, new RunContext(now, jitter, limits) { Poll = look }), before);
     }
 
     private void Take(Func<Decision> decide, RunState? before)
@@ -213,7 +214,7 @@ internal sealed class RunWorld
             .ShouldBeLessThanOrEqualTo(1);
         if (decision.Refusal is not null)
             (state with { HistoryCount = 0 }).ShouldBe(before! with { HistoryCount = 0 });
-        var row = new RunSaga { CorrelationId = state.RunId };
+        var row = new RunSaga { CorrelationId = state.RunId, Status = $"{state.Status}" };
         row.Store(state);
         Text(row.Load()).ShouldBe(Text(state), "what is stored comes back as it was");
     }

@@ -2,6 +2,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Claims;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 using Coordination.Sagas.Tests.Runs;
 using Coordination.Workers;
 
@@ -96,6 +97,6 @@ public sealed class Runs_that_stand_still
             ],
         };
         var context = new RunContext(now, 0.5, new RunLimits()) { Pause = RunClock.PauseOf(run, known, now) };
-        return RunRules.Decide(run, message, context);
+        return CheckedRules.Decide(run, message, context);
     }
 }

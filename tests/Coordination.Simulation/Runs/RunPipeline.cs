@@ -2,6 +2,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Tests.LifeCycles;
 using Coordination.Workers;
 using MassTransit;
 using Microsoft.EntityFrameworkCore;
@@ -88,14 +89,16 @@ internal sealed class RunPipeline
         {
             await node.Step("saga read");
             await DecideAsync(saga, order);
+            node.Get<LifeCycleCheck>().Transition(saga, message);
             order.Work.Execute(Map.Value.Update(saga));
         }
         else if (message is SubmitRun submission)
         {
-            var started = new RunSaga { CorrelationId = submission.RunId };
+            var started = new RunSaga { CorrelationId = submission.RunId, Status = Declaration.Initial };
             await driver.StartAsync(Behavior(started, submission, order));
             if (!started.IsNothing)
             {
+                node.Get<LifeCycleCheck>().Transition(started, message);
                 order.Work.Execute(Map.Value.Insert(started));
             }
         }

@@ -9,7 +9,6 @@ using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Simulation;
 
@@ -112,6 +111,7 @@ internal sealed class RunWork
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownContracts>(provider, options.StrictSchemas));
+        services.AddSingleton(new LifeCycleCheck(node.World.Checks));
         services.AddSingleton(provider => new RunDriver(
             options.ToLimits(),
             new RunStore(provider.GetRequiredService<IUnitOfWorkFactory>().Dialect, options, () => []),
@@ -130,7 +130,7 @@ internal sealed class RunWork
             provider.GetRequiredService<KnownTeams>(),
             provider.GetRequiredService<KnownContracts>(),
             node.World.Dice.Fraction,
-            NullLogger<RunDriver>.Instance
+            provider.GetRequiredService<LifeCycleCheck>()
         ));
     }
 
