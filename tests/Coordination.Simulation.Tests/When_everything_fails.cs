@@ -40,6 +40,16 @@ public sealed class When_everything_fails
         both[0].Seeds.ShouldBe(25);
     }
 
+    [Fact]
+    [Trait("tier", "ci")]
+    public async Task Runs_still_complete_and_are_compensated()
+    {
+        // The invariants would also hold if every step failed at once.
+        var trace = await SimulationProcess.OutputAsync("--seeds", "1-25", "--trace");
+        trace.ShouldContain("run.completed.v1");
+        trace.ShouldContain("effect undo");
+    }
+
     private static string? Commit =>
         typeof(World).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
 

@@ -46,7 +46,7 @@ public sealed record RunCost(Spend Own, Spend Total)
 
     /// <summary>Returns an SQL expression for the current cost of a run, including unsettled calls. <see cref="Parse"/> reads its value.</summary>
     internal static string Sql(Persistence.SqlDialect sql, string runId) =>
-        !sql.IsEmbedded
+        !sql.IsSqlite
             ? $"coordination.cost_of_run({runId})"
             : $"""
                 (WITH RECURSIVE tree (id, own) AS (

@@ -154,7 +154,7 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     public async ValueTask WakeAsync(IUnitOfWork work, WakeKey key, CancellationToken cancellationToken)
     {
         // External workers that start child runs wait for them by their own means.
-        if (sql.IsEmbedded || (areThereClaims = areThereClaims || await AreThereClaimsAsync(work, cancellationToken)))
+        if (sql.IsSqlite || (areThereClaims = areThereClaims || await AreThereClaimsAsync(work, cancellationToken)))
             work.Execute(key.Wake(sql));
     }
 

@@ -117,6 +117,7 @@ internal sealed class RunPipeline
             StepCompleted m => driver.HandleAsync(Behavior(saga, m, order)),
             StepFailed m => driver.HandleAsync(Behavior(saga, m, order)),
             StepCompensated m => driver.HandleAsync(Behavior(saga, m, order)),
+            StepProgress m => driver.HandleAsync(Behavior(saga, m, order)),
             RunTimerDue m => driver.HandleAsync(Behavior(saga, m, order)),
             var other => throw new NotSupportedException($"No {other.GetType().Name} in this workload."),
         };

@@ -42,9 +42,11 @@ internal sealed class RunWork
             DefaultDeadline = TimeSpan.FromSeconds(60),
             QueueAllowance = TimeSpan.FromSeconds(10),
             StopGrace = TimeSpan.FromSeconds(5),
+            // Some compensations always exceed their timeout, and their retries must end before the world counts as stuck.
+            UndoFor = TimeSpan.FromSeconds(30),
         };
         options.AgentTypes.Add(AgentType);
-        services.AddSingleton<IServiceScopeFactory>(new SimulatedAgent.Scopes(node));
+        services.AddScoped(_ => new SimulatedAgent(node));
         services.AddSingleton(StepMetrics);
         services.AddSingleton(
             new WorkerOptions

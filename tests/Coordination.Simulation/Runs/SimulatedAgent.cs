@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Workers;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Simulation;
 
@@ -46,17 +45,5 @@ internal sealed class SimulatedAgent(Node node) : ICompensatingAgent<JsonElement
         {
             working.Dispose();
         }
-    }
-
-    /// <summary>The agents of one process: a new one for each attempt.</summary>
-    public sealed class Scopes(Node node) : IServiceScopeFactory, IServiceScope, IServiceProvider
-    {
-        public IServiceProvider ServiceProvider => this;
-
-        public IServiceScope CreateScope() => this;
-
-        public object? GetService(Type serviceType) => serviceType == typeof(SimulatedAgent) ? new SimulatedAgent(node) : null;
-
-        public void Dispose() { }
     }
 }
