@@ -103,6 +103,12 @@ internal sealed partial class RunTurn
         Update(id, s => s with { InDoubt = reason == ReasonCode.InDoubt || HasDoubtOutsideJournal(s) });
         if (run.Ending is null && reason is ReasonCode.UnsupportedVersion or ReasonCode.VersionSkew)
             WaitForAnother(id, StepStatus.RetryWait, reason, detail, incidentId);
+        else if (run.Ending is null && reason == ReasonCode.Expired && context.Now >= run.DeadlineAt)
+        {
+            // The worker has noticed the run's deadline before its timer has arrived.
+            Stopped(id, reason, detail, incidentId);
+            DeadlinePassed();
+        }
         else
             RetryOrFail(id, failureClass, reason, detail, incidentId, retryAfterMs);
     }
