@@ -4,7 +4,7 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Sagas.Tests.LifeCycles;
 
-/// <summary>Calls <see cref="RunRules"/>, and fails the test if a declaration does not allow the decision.</summary>
+/// <summary>Calls <see cref="Coordination.Sagas.Runs.RunRules"/>, and fails the test if a declaration does not allow the decision.</summary>
 internal static class CheckedRules
 {
     public static Decision Start(SubmitRun submission, RunContext context) =>

@@ -92,6 +92,6 @@ public sealed partial class The_declared_life_cycles
     private static string PathOf(string relative, [CallerFilePath] string source = "") =>
         Path.Combine(Path.GetDirectoryName(source)!, relative);
 
-    [GeneratedRegex("stateDiagram-v2[^`]*")]
+    [GeneratedRegex("stateDiagram-v2[^`]*", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex StateDiagram();
 }
