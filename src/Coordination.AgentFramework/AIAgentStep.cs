@@ -49,10 +49,12 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         var response = await RunAsync(new ChatMessage(ChatRole.User, input.Prompt));
         while (RequestsIn(response) is { Count: > 0 } requests)
         {
-            var decisions = new ChatMessage(
-                ChatRole.User,
-                [.. requests.Select(request => request.CreateResponse(IsApproved(request, context)))]
-            );
+            var decisions = new ChatMessage { Role = ChatRole.User };
+            foreach (var request in requests)
+            {
+                decisions.Contents.Add(request.CreateResponse(await IsApprovedAsync(request, context)));
+            }
+
             response = await RunAsync(decisions);
         }
 
@@ -84,12 +86,15 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         [.. response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>()];
 
 #pragma warning disable MEAI001 // RequiresConfirmation is the only sign that a call merely shares its turn with one that needs approval.
-    private static bool IsApproved(ToolApprovalRequestContent request, AgentContext context) =>
+    private static async Task<bool> IsApprovedAsync(ToolApprovalRequestContent request, AgentContext context) =>
         !request.RequiresConfirmation
         || request.ToolCall switch
         {
-            FunctionCallContent call => context.Questions.Approve(call.Name, call.Arguments) is not null,
-            McpServerToolCallContent call => context.Questions.Approve($"{call.Name} of MCP server {call.ServerName}", call.Arguments)
+            FunctionCallContent call => await context.Questions.ApproveAsync(call.Name, call.Arguments) is not null,
+            McpServerToolCallContent call => await context.Questions.ApproveAsync(
+                $"{call.Name} of MCP server {call.ServerName}",
+                call.Arguments
+            )
                 is not null,
             var other => throw new PermanentFailure(
                 $"The agent asks to approve a {other.GetType().Name}, which cannot be shown to a person."

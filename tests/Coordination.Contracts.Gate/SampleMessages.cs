@@ -397,6 +397,7 @@ public static class SampleMessages
                 FullText = "May 125.00 be refunded?\n\nThe parcel came back unopened.",
                 AnswerSchema = Json("""{"type":"boolean"}"""),
                 DeadlineMs = 86_400_000,
+                ResumeAfterMs = 3_600_000,
                 WorkedMs = 1_200,
             }
         );

@@ -34,9 +34,19 @@ public sealed class BallotClient
     {
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(request);
+        return await CurrentStep.OnceAsync(
+            $"ballot under '{request.Policy}'",
+            request,
+            id => SendOpeningAsync(request, id, cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private async Task<Guid> SendOpeningAsync(BallotRequest request, Guid? recordedId, CancellationToken cancellationToken)
+    {
         var message = new OpenBallot
         {
-            BallotId = request.BallotId ?? Guid.CreateVersion7(),
+            BallotId = request.BallotId ?? recordedId ?? Guid.CreateVersion7(),
             Policy = request.Policy,
             Tier = request.Tier,
             Question = request.Question,

@@ -172,6 +172,16 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
     public Task<int> WakeAsync(WakeKey key, int limit, CancellationToken cancellationToken) =>
         units.ExecuteAsync(key.Wake(sql, limit), cancellationToken);
 
+    /// <summary>Makes a claim that this worker has suspended due at once.</summary>
+    public Task ResumeAsync(StepClaim claim) =>
+        units.ExecuteAsync(
+            new Statement(
+                $"UPDATE {table} SET expires_at = {sql.Now} WHERE id = @id AND epoch = @epoch AND owner IS NULL AND state = 'open'",
+                ("id", claim.Id, ColumnKind.Uuid),
+                ("epoch", claim.Epoch, ColumnKind.Int64)
+            )
+        );
+
     private Statement Guarded(StepClaim claim, string set, params StatementParameter[] more) =>
         new(
             $"UPDATE {table} SET {set} WHERE id = @id AND epoch = @epoch AND owner = @owner AND state = 'open'",

@@ -18,6 +18,13 @@ internal static class CurrentStep
     /// <inheritdoc cref="StepCaller.FlushAsync"/>
     public static Task FlushAsync() => Value?.FlushAsync() ?? Task.CompletedTask;
 
+    /// <summary>Returns a new id, which a replay gets again if the step has a history.</summary>
+    public static Guid NewId() => Value?.History?.NewId() ?? Guid.CreateVersion7();
+
+    /// <summary>Sends a command. In a step with a history, it is sent once and gets a recorded id. Elsewhere the id is null.</summary>
+    public static Task<T> OnceAsync<T>(string name, object arguments, Func<Guid?, Task<T>> send, CancellationToken cancellationToken) =>
+        Value?.History?.OnceAsync(name, arguments, id => send(id), cancellationToken) ?? send(null);
+
     /// <summary>Returns the named tenant, or else the current step's tenant, or else the default tenant.</summary>
     /// <exception cref="ArgumentException">The name is invalid. The message would become a dead letter, and the caller would not notice.</exception>
     public static string TenantOf(string? named)
@@ -30,6 +37,14 @@ internal static class CurrentStep
                 nameof(named)
             );
     }
+}
+
+/// <summary>Records a client's commands in the history of the calling step.</summary>
+internal interface IStepCommands
+{
+    Guid NewId();
+
+    Task<T> OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken);
 }
 
 /// <summary>A step that is being executed.</summary>
@@ -47,6 +62,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
 
     /// <summary>Returns the id of a message that the step is about to send: the given one, or one that a replay gets again. Null without a journal.</summary>
     public Func<string?, string>? MessageId { get; init; }
+
+    /// <summary>Null without strict replay.</summary>
+    public IStepCommands? History { get; init; }
 
     public RunOrigin Origin =>
         new()

@@ -30,6 +30,21 @@ public sealed partial class RunClient
         await CallerContext.Leave();
         MessageRules.CheckName(name);
         var json = MessageRules.JsonOf(payload);
+        return await CurrentStep.OnceAsync(
+            $"sending of the message '{name}'",
+            new
+            {
+                runId,
+                payload,
+                id,
+            },
+            recorded => SendJsonAsync(runId, name, json, id ?? recorded?.ToString(), cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private async Task<MessageReceipt> SendJsonAsync(Guid runId, string name, string json, string? id, CancellationToken cancellationToken)
+    {
         id = CurrentStep.Value switch
         {
             null => id ?? $"{Guid.CreateVersion7()}",

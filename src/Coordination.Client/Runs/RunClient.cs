@@ -48,7 +48,23 @@ public sealed partial class RunClient
     {
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
-        return await submissions.SubmitAsync(plan, options, cancellationToken);
+        return await CurrentStep.OnceAsync(
+            $"submission of '{plan.Name}'",
+            new
+            {
+                plan,
+                options?.RunId,
+                options?.BusinessScope,
+                options?.Tenant,
+            },
+            id =>
+                submissions.SubmitAsync(
+                    plan,
+                    id is null ? options : (options ?? new()) with { RunId = options?.RunId ?? id },
+                    cancellationToken
+                ),
+            cancellationToken
+        );
     }
 
 #pragma warning disable RS0026 // The first parameters are required and of unrelated types, so no call is ambiguous.
@@ -316,8 +332,9 @@ public sealed partial class RunClient
         StepCaller step,
         string call,
         bool mayBeThere,
+        bool keepsStoredPlan,
         CancellationToken cancellationToken
-    ) => submissions.CallAsync(runId, plan, step, call, mayBeThere, cancellationToken);
+    ) => submissions.CallAsync(runId, plan, step, call, mayBeThere, keepsStoredPlan, cancellationToken);
 
     /// <summary>Waits for the run to end. Returns null on timeout, or if its submission is a dead letter that needs an operator.</summary>
     internal Task<RunInfo?> EndAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken) =>

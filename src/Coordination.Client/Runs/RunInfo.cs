@@ -45,6 +45,9 @@ public sealed record RunInfo
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Guid? JoinedRunId { get; init; }
 
+    /// <summary>When the run ended, by the database clock.</summary>
+    internal DateTimeOffset? EndedAt { get; init; }
+
     /// <summary>Whether an output still contains unresolved references.</summary>
     internal bool HasReferences => Outputs.Values.Any(BodyReference.IsIn);
 

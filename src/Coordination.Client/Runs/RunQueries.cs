@@ -10,7 +10,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
-        + RunCost.Sql(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)");
+        + RunCost.Sql(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
+        + ", ended_at";
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
@@ -23,7 +24,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL FROM {rejections} j
+                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at FROM {rejections} j
                   WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
@@ -46,6 +47,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
                 : new Dictionary<string, JsonElement>(StringComparer.Ordinal),
             DeadlineAt = sql.ReadTime(row, 5),
             JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
+            EndedAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
             Detail = Text(row, 8),
             Cost = RunCost.Parse(Text(row, 11)),
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,

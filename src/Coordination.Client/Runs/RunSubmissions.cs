@@ -87,7 +87,7 @@ internal sealed class RunSubmissions(
     private (LightSubmission Submission, Envelope Envelope) Prepare(RunPlan plan, SubmitOptions? options)
     {
         Check(plan);
-        var runId = options?.RunId ?? Guid.CreateVersion7();
+        var runId = options?.RunId ?? CurrentStep.NewId();
         var (step, tenant) = (CurrentStep.Value, CurrentStep.TenantOf(options?.Tenant));
         Tenants.Add(runId, tenant);
         var parent = options?.Detached != true && step?.Cause.Tenant == tenant ? step : null;
@@ -124,6 +124,7 @@ internal sealed class RunSubmissions(
         StepCaller step,
         string call,
         bool mayBeThere,
+        bool keepsStoredPlan,
         CancellationToken cancellationToken
     )
     {
@@ -141,7 +142,7 @@ internal sealed class RunSubmissions(
         if (mayBeThere)
         {
             var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken);
-            if (hash is not null && hash != PlanHash.Of(submission.Message.Plan))
+            if (hash is not null && !keepsStoredPlan && hash != PlanHash.Of(submission.Message.Plan))
             {
                 throw new InvalidOperationException($"Run {runId} was submitted before with another plan.");
             }

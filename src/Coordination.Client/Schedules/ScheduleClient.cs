@@ -95,7 +95,17 @@ public sealed class ScheduleClient
     public async Task<Guid> RunNowAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        var runId = Guid.CreateVersion7();
+        return await CurrentStep.OnceAsync(
+            "run of a schedule",
+            new { name, tenant },
+            id => SubmitAsync(name, tenant, id ?? Guid.CreateVersion7(), cancellationToken),
+            cancellationToken
+        );
+    }
+
+    private async Task<Guid> SubmitAsync(string name, string? tenant, Guid runId, CancellationToken cancellationToken)
+    {
+        await CurrentStep.FlushAsync();
         Require(
             name,
             await store.RunNowAsync(CurrentStep.TenantOf(tenant), Schedule.CheckName(name), runId, audit: null, cancellationToken)

@@ -151,7 +151,7 @@ public sealed record StepFailed : IStepMessage
 }
 
 /// <summary>The agent needs an answer before it can go on. The step waits, durably, until the deadline.</summary>
-[Contract("step.input-required", 1, 2)]
+[Contract("step.input-required", 1, 3)]
 public sealed record InputRequired : IStepMessage
 {
     /// <summary>
@@ -189,6 +189,12 @@ public sealed record InputRequired : IStepMessage
 
     /// <summary>How long the question stays open, in milliseconds, at most 30 days. Absent: until the run's deadline.</summary>
     public long? DeadlineMs { get; init; }
+
+    /// <summary>
+    /// The host starts the next attempt after so many milliseconds even without an answer, at most after 30 days. The question stays open if that attempt asks it again.
+    /// Absent: only an answer resumes the step. Since 1.3.
+    /// </summary>
+    public long? ResumeAfterMs { get; init; }
 
     /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
     public long? WorkedMs { get; init; }

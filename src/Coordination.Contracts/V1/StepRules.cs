@@ -142,6 +142,11 @@ internal static class StepRules
         {
             findings.Range("deadlineMs", deadline, 1, Bounds.DeadlineMs);
         }
+
+        if (message.ResumeAfterMs is { } resume)
+        {
+            findings.Range("resumeAfterMs", resume, 0, Bounds.DeadlineMs);
+        }
     }
 
     public static void Check(InputAnswered message, Findings findings)

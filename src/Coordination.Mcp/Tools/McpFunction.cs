@@ -7,9 +7,6 @@ namespace Coordination.Mcp;
 /// <summary>A pinned tool as a function of a model. The journal below it records the protocol's result, and this class converts that for the model.</summary>
 internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : DelegatingAIFunction(journaled)
 {
-    private const string NotRepeated =
-        "This call was not made again, because an equal one was made earlier in this step. This is the earlier result:";
-
     public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, DecisionToken? decision)
     {
         var effect = server.EffectOf(tool) with { FailsFast = tool.Class == EffectClass.Pure };
@@ -23,7 +20,7 @@ internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : Dele
         {
             UndeclaredRepetition = tool.Scope.Count == 0 ? 0 : null,
             TargetCheck = token => server.CheckAsync(tool, token),
-            WhenDuplicate = first => first is JsonElement recorded ? new McpResult(recorded).ForModel(NotRepeated) : first,
+            WhenDuplicate = first => first is JsonElement recorded ? new McpResult(recorded).ForModel(EffectFunction.NotRepeated) : first,
         };
         return new McpFunction(journaled, tool);
     }

@@ -87,9 +87,11 @@ internal sealed class DecisionReads
                     sql.ReadTime(row, 6)
                 );
                 var question = row.Json(7) is { } body ? Questions.View(body, since) : new QuestionView("", null, since);
+                // A step may ask under the same id again. One question can also stay open through several attempts.
+                var attempt =
+                    row.Json(7) is { } asked && asked.TryGetProperty("attempt", out var first) ? first.GetInt32() : row.GetInt32(8);
                 return new OpenDecision(
-                    // A step may ask under the same id again, in a later attempt.
-                    $"question:{run}:{step}:{id}:{row.GetInt32(8)}",
+                    $"question:{run}:{step}:{id}:{attempt}",
                     DecisionRules.Question,
                     DecisionRules.AlikeOf(name, step, question),
                     since,

@@ -200,12 +200,12 @@ public sealed record StepState
     public string? WaitingOn =>
         Status switch
         {
+            // RunClient takes the question from it.
+            _ when Status == StepStatus.InputWait || Question is not null => $"an answer to '{QuestionId}': {Question?.Question}",
             _ when Wait is { } wait => wait.For,
             StepStatus.Pending => "earlier steps",
             StepStatus.Dispatched => $"agent {AgentType}",
             StepStatus.RetryWait => "the next attempt",
-            // RunClient takes the question from it.
-            StepStatus.InputWait => $"an answer to '{QuestionId}': {Question?.Question}",
             StepStatus.BallotWait => $"ballot {BallotId}",
             StepStatus.Compensating => "being undone",
             StepStatus.CompensationWait => "the next attempt to undo it",
@@ -278,6 +278,14 @@ public sealed record StepState
     /// <summary>In a run with locks, when the open question itself expires. <see cref="WaitEndsAt"/> may be an earlier hold limit.</summary>
     [JsonInclude]
     internal DateTimeOffset? QuestionEndsAt { get; init; }
+
+    /// <summary>When the step resumes although its question has no answer.</summary>
+    [JsonInclude]
+    internal DateTimeOffset? ResumesAt { get; init; }
+
+    /// <summary>The question that was open when the current attempt was dispatched.</summary>
+    [JsonInclude]
+    internal CarriedQuestion? Carried { get; init; }
 
     /// <summary>When the step last resumed after a budget had held it.</summary>
     [JsonInclude]
@@ -366,3 +374,6 @@ public sealed record StepState
 /// <param name="Since">When the host learned of it.</param>
 /// <param name="Until">When it ends by itself; null if that is unknown.</param>
 internal sealed record Suspended(string Reason, string For, DateTimeOffset Since, DateTimeOffset? Until);
+
+/// <summary>A question that stays open while its step runs, and when it expires.</summary>
+internal sealed record CarriedQuestion(string Id, DateTimeOffset EndsAt);

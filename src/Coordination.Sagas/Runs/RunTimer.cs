@@ -101,7 +101,7 @@ public static class RunTimers
             // A wait for locks ends with the run's deadline or its window.
             if (!step.IsWaitingForLocks && KindOf(step.Status) is { } kind && !(kind == RunTimerKind.Timeout && step.LookBy is not null))
                 timers[new(kind, step.Id, step.Attempt)] =
-                    (IsSent(step) ? step.LookAt : null) ?? step.QuestionEndsAt ?? step.WaitEndsAt ?? state.DeadlineAt;
+                    (IsSent(step) ? step.LookAt : step.ResumesAt) ?? step.QuestionEndsAt ?? step.WaitEndsAt ?? state.DeadlineAt;
         }
         return timers;
     }

@@ -11,17 +11,26 @@ internal sealed partial class RunTurn
     public void InputRequired(InputRequired question)
     {
         var step = IsDoubt(question.QuestionId) ? Update(question.StepId, s => s with { InDoubt = true }) : At(question.StepId);
+        var carried = step.Carried?.Id == question.QuestionId ? step.Carried : null;
         if (run.Ending is not null)
         {
             Stopped(step.Id, ReasonCode.Cancelled, detail: null, incidentId: null);
         }
-        else if (step.Questions >= context.Limits.MaxQuestions)
+        else if (carried is not null && step.Question is null)
+        {
+            // The answer arrived while this attempt was running.
+            Update(step.Id, s => s with { Status = StepStatus.InputWait, Carried = null });
+            Dispatch(step.Id);
+        }
+        else if (carried is null && step.Questions >= context.Limits.MaxQuestions)
         {
             Fail(step.Id, ReasonCode.LivelockStopped, $"asked more than {context.Limits.MaxQuestions} questions", incidentId: null);
         }
         else
         {
-            var open = question.DeadlineMs is { } ms ? context.Now + Milliseconds(ms) : run.DeadlineAt;
+            var open = question.DeadlineMs is { } ms ? carried?.EndsAt ?? context.Now + Milliseconds(ms) : run.DeadlineAt;
+            // Each round is an attempt with two history entries, so a worker cannot make the host spin.
+            var resumesAt = question.ResumeAfterMs is { } after ? context.Now + Milliseconds(Math.Max(after, step.Attempt * 10L)) : open;
             Update(
                 step.Id,
                 s =>
@@ -29,8 +38,11 @@ internal sealed partial class RunTurn
                     {
                         Status = StepStatus.InputWait,
                         Reason = IsDoubt(question.QuestionId) ? ReasonCode.InDoubt : s.Reason,
-                        Question = question,
-                        Questions = s.Questions + 1,
+                        // A carried question keeps the attempt that asked it first, which identifies it for notifications.
+                        Question = carried is null ? question : s.Question,
+                        Questions = s.Questions + (carried is null ? 1 : 0),
+                        Carried = null,
+                        ResumesAt = resumesAt < open ? resumesAt : null,
                         WaitEndsAt = Earlier(open, run.DeadlineAt),
                     }
             );
@@ -76,9 +88,23 @@ internal sealed partial class RunTurn
                 }
         );
         Record(HistoryEvents.QuestionAnswered, step.Id, step.Attempt, [("question", answer.QuestionId), ("by", answer.AnsweredBy)]);
-        Dispatch(step.Id);
+        if (step.Status == StepStatus.InputWait)
+            Dispatch(step.Id);
         Advance();
     }
+
+    /// <summary>Dispatches a step that also waits for something else. People can still answer its question while the attempt runs.</summary>
+    private void ResumeWithOpenQuestion(string id)
+    {
+        Update(id, s => s with { Carried = new CarriedQuestion(s.QuestionId!, s.QuestionEndsAt ?? s.WaitEndsAt!.Value) });
+        Dispatch(id);
+        Advance();
+    }
+
+    /// <summary>Whether the agent has ended, or awaits only other things. A retry, a backoff or a stop interrupts it before it can ask again.</summary>
+    private static bool HasWithdrawnQuestion(StepState step) =>
+        step.Status is not (StepStatus.Dispatched or StepStatus.InputWait or StepStatus.RetryWait)
+        || step.Wait?.Reason is WaitReason.Sleep or WaitReason.Message or WaitReason.ChildRuns;
 
     private static bool IsDoubt(string questionId) =>
         questionId.StartsWith(Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal);

@@ -46,7 +46,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
 
     public bool IsOpen(InputAnswered answer) =>
         !run.IsTerminal
-        && run.Find(answer.StepId) is { Status: StepStatus.InputWait } step
+        && run.Find(answer.StepId) is { Status: StepStatus.InputWait or StepStatus.Dispatched or StepStatus.RetryWait } step
+        && run.Ending is null
         && step.Question?.QuestionId == answer.QuestionId;
 
     /// <summary>A second submission of the same run.</summary>
@@ -174,6 +175,9 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             case RunTimerKind.Question when At(due.StepId!).Status == StepStatus.BallotWait:
                 AskForBallotAgain(due.StepId!);
                 break;
+            case RunTimerKind.Question when At(due.StepId!).ResumesAt is not null:
+                ResumeWithOpenQuestion(due.StepId!);
+                break;
             case RunTimerKind.Question:
                 Fail(due.StepId!, ReasonCode.DeadlineExceeded, "the question was not answered in time", incidentId: null);
                 Advance();
@@ -236,6 +240,10 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             changed = changed with { Wait = null };
         if (changed is { QuestionEndsAt: not null, Status: not StepStatus.InputWait })
             changed = changed with { QuestionEndsAt = null };
+        if (changed is { ResumesAt: not null, Status: not StepStatus.InputWait })
+            changed = changed with { ResumesAt = null };
+        if (changed.Carried is not null && HasWithdrawnQuestion(changed))
+            changed = changed with { Carried = null, Question = null };
         run = run with { Steps = run.Steps.SetItem(index[id], changed) };
         return changed;
     }

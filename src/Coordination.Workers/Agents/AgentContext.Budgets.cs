@@ -8,6 +8,15 @@ public abstract partial class AgentContext
     /// Returns what the tightest budget of this step has left. Like a read, the value is recorded, so a replay makes the same choices even after a raise.
     /// </summary>
     public Task<BudgetLeft> BudgetLeftAsync() =>
+        Session.Scheduler is { } scheduler
+            ? Session.OnceAsync(
+                new Request(RequestKind.Value, nameof(BudgetLeftAsync)),
+                _ => ReadBudgetAsync(scheduler.Settings.Stop),
+                CancellationToken.None
+            )
+            : ReadNumberedBudgetAsync();
+
+    private Task<BudgetLeft> ReadNumberedBudgetAsync() =>
         // A replay skips finished effects, so a read inside one is identified by that effect and not by its number.
         Read(
             "budget-left",

@@ -20,6 +20,7 @@ public abstract partial class AgentContext
     public SharedRecord<T> Record<T>(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
+        SharedRecords.Scheduler = SessionIfAny?.Scheduler;
         return new SharedRecord<T>(name, RecordsOf(name));
     }
 

@@ -42,7 +42,7 @@ public abstract partial class AgentContext
                 : client,
             Session,
             reads,
-            Questions.Approve
+            Questions.ApproveAsync
         );
     }
 

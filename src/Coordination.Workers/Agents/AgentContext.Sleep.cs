@@ -11,14 +11,20 @@ public abstract partial class AgentContext
     /// <param name="duration">Up to 366 days; a negative one counts as zero. The end is recorded at the first call, and a replay ignores this value.</param>
     /// <param name="cancellationToken">Stops waiting while the step has not been suspended.</param>
     /// <exception cref="ArgumentOutOfRangeException">The duration is infinite or longer than 366 days.</exception>
-    public Task SleepAsync(TimeSpan duration, CancellationToken cancellationToken = default)
+    public Task SleepAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        StartSleepAsync(duration, isTimeLimit: false, cancellationToken);
+
+    private Task StartSleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken)
     {
         if (duration > LongestSleep || duration == Timeout.InfiniteTimeSpan)
         {
             throw new ArgumentOutOfRangeException(nameof(duration), duration, "A sleep must be finite and at most 366 days long.");
         }
 
-        return SleepUntilAsync(Session.Values.EndOfSleep(duration > TimeSpan.Zero ? duration : TimeSpan.Zero), cancellationToken);
+        duration = duration > TimeSpan.Zero ? duration : TimeSpan.Zero;
+        return Session.Scheduler is null
+            ? SleepUntilAsync(Session.Values.EndOfSleep(duration), cancellationToken)
+            : Session.SleepAsync(duration, isTimeLimit, cancellationToken);
     }
 
     /// <summary>
@@ -39,6 +45,11 @@ public abstract partial class AgentContext
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(wait);
+        if (Session.Scheduler is { } scheduler)
+        {
+            return await RaceAsync(scheduler, name, limit, wait, cancellationToken);
+        }
+
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
@@ -56,6 +67,54 @@ public abstract partial class AgentContext
         finally
         {
             await race.CancelAsync();
+        }
+    }
+
+    /// <summary>The order of the history decides the race, so it needs no record of its own.</summary>
+    private async Task<T> RaceAsync<T>(
+        StepScheduler scheduler,
+        string name,
+        TimeSpan limit,
+        Func<CancellationToken, Task<T>> wait,
+        CancellationToken cancellationToken
+    )
+    {
+        var expiry = CancellationTokenSource.CreateLinkedTokenSource(scheduler.Current.TimeLimit);
+        var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var (token, winner) = (race.Token, new TaskCompletionSource<T>());
+        _ = CompeteAsync(ExpireAsync(StartSleepAsync(limit, isTimeLimit: true, token)), cancels: expiry);
+        Flow.Current = scheduler.Current with { TimeLimit = expiry.Token };
+        _ = CompeteAsync(WorkAsync(), cancels: null);
+        return await winner.Task;
+
+        async Task<T> WorkAsync() => await wait(token);
+
+        async Task<T> ExpireAsync(Task sleep)
+        {
+            await sleep;
+            throw new TimeoutException($"'{name}' did not end within {limit}.");
+        }
+
+        // The limit cancels the work itself, because AskPerson blocks the thread that started the work.
+        async Task CompeteAsync(Task<T> arm, CancellationTokenSource? cancels)
+        {
+            await ((Task)arm).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Interlocked.Exchange(ref race, null) is not { } decided)
+            {
+                return;
+            }
+
+            using (decided)
+            {
+                // After a suspension the work goes on, so that its next call can resume the step.
+                if (!Suspension.BlocksCaller)
+                {
+                    cancels?.Cancel();
+                    decided.Cancel();
+                }
+            }
+
+            winner.SetFromTask(arm);
         }
     }
 

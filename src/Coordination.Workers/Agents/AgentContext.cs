@@ -1,6 +1,4 @@
 using System.Text.Json;
-using Coordination.Contracts;
-using Coordination.Contracts.V1;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
@@ -55,45 +53,6 @@ public abstract partial class AgentContext
     /// <param name="note">Up to 500 characters; longer ones are cut.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public abstract Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default);
-
-    /// <summary>The same as <see cref="AskPerson{T}"/>.</summary>
-    /// <inheritdoc cref="AskPerson{T}"/>
-    public T Ask<T>(string questionId, string question, TimeSpan? openFor = null) => AskPerson<T>(questionId, question, openFor);
-
-    /// <summary>
-    /// Returns a person's answer to a question. Without one it suspends the attempt with <see cref="InputRequiredException"/>, and the step waits durably
-    /// without a slot. When the answer arrives, a new attempt starts from the agent's first line and this call returns it. An answer that does not fit
-    /// <typeparamref name="T"/> is refused, and the question stays open.
-    /// </summary>
-    /// <param name="questionId">
-    /// Names the question within the step, 1 to 100 characters. Reusing the id with another text in the same attempt asks a new question, <c>id#2</c>.
-    /// </param>
-    /// <param name="question">For a person or agent to read, 1 to 32,000 characters.</param>
-    /// <param name="openFor">How long the question stays open; null: until the run's deadline.</param>
-    /// <exception cref="InputRequiredException">There is no answer yet. Catching it changes nothing: the attempt is suspended.</exception>
-    /// <exception cref="PermanentFailure">The question is too long.</exception>
-    public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
-    {
-        ArgumentException.ThrowIfNullOrWhiteSpace(questionId);
-        ArgumentException.ThrowIfNullOrWhiteSpace(question);
-        if (questionId.StartsWith(Contracts.V1.InputRequired.EffectQuestion, StringComparison.Ordinal))
-        {
-            throw new ArgumentException(
-                $"Ids that begin with '{Contracts.V1.InputRequired.EffectQuestion}' are reserved for questions about effects in doubt. Use another id.",
-                nameof(questionId)
-            );
-        }
-
-        if (questionId == Contracts.V1.InputRequired.MoreRunsQuestion)
-        {
-            throw new ArgumentException(
-                $"The id '{questionId}' is reserved for approving more child runs. Use another id.",
-                nameof(questionId)
-            );
-        }
-
-        return Questions.Ask<T>(questionId, question, openFor);
-    }
 
     /// <summary>
     /// Performs an external side effect durably. Across crashes, retries and repeated requests, the call is repeated only as its class allows, and
@@ -208,62 +167,6 @@ public abstract partial class AgentContext
         Session.Failures.Miss(what, failure);
     }
 
-#pragma warning disable RS0026 // The two overloads differ in their second parameter, which is required.
-    /// <summary>
-    /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
-    /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
-    /// </summary>
-    /// <param name="name">Identifies the child run within the step: 1 to 100 characters without spaces. Reusing a name with another plan fails.</param>
-    /// <param name="plan">The child run's plan. It ends by the parent's deadline, and is cancelled if the step fails or is cancelled.</param>
-    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
-    /// <returns>The completed child run.</returns>
-    /// <exception cref="RunFailure">The child run did not complete.</exception>
-    /// <exception cref="ArgumentException">The plan or the name is invalid.</exception>
-    public Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(plan);
-        if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
-        {
-            throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
-        }
-
-        SessionIfAny?.Values.Calling(Digest.Of(name));
-        return StartAsync(name, plan, cancellationToken);
-    }
-
-    /// <summary>
-    /// Starts a child run of one step and returns that step's output. It waits as <see cref="CallAsync(string, RunPlan, CancellationToken)"/> does.
-    /// </summary>
-    /// <typeparam name="T">The output. Members that it does not declare are ignored.</typeparam>
-    /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
-    /// <param name="agentType">The agent type that executes the step. It is also the name of the plan and the id of the step.</param>
-    /// <param name="input">The step's input, an object.</param>
-    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
-    /// <exception cref="RunFailure">The child run did not complete.</exception>
-    /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="T"/>.</exception>
-    public Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default) =>
-        OutputAsync<T>(name, CallAsync(name, Plan.Named(agentType).Step(agentType, agentType, input).Build(), cancellationToken));
-
-    private static async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
-    {
-        var run = await child;
-        return run.Outputs.Count != 1 ? throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid)
-            : AgentValue.TryRead<T>(run.Outputs.Values.First(), $"runs.{name}", ReadRules.Tolerant, out var value, out var problem) ? value!
-            : throw problem!;
-    }
-
-#pragma warning restore RS0026
-
-    private protected virtual Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
-    {
-        var calls =
-            Calls
-            ?? throw new InvalidOperationException(
-                $"Agent type '{AgentType}' cannot start child runs here: a vote cannot wait, and an Inline agent runs inside a database transaction."
-            );
-        return Session.SuspendableAsync(() => calls.CallAsync(name, plan, cancellationToken));
-    }
-
     /// <inheritdoc cref="AgentOptions.ValidateNestedInput"/>
     internal bool ValidatesNestedInput { get; init; }
 
@@ -276,8 +179,18 @@ public abstract partial class AgentContext
     internal StepQuestions Questions =>
         LazyInitializer.EnsureInitialized(
             ref field,
-            () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension)
+            () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
+
+    /// <summary>Connects the published text and the shared records to the step's history, if it has one.</summary>
+    internal void UseHistory(EffectSession session)
+    {
+        SharedRecords.Scheduler = session.Scheduler;
+        session.Scheduler?.Feed = Append;
+    }
+
+    /// <summary>Executes the agent.</summary>
+    internal Task<T> RunAsync<T>(Func<Task<T>> agent) => SessionIfAny?.Scheduler?.Root.RunAsync(agent) ?? agent();
 
     internal ChildRuns? Calls { get; init; }
 

@@ -13,7 +13,7 @@ public sealed class SharedRecord<T>
     internal SharedRecord(string name, StepRecords records)
     {
         (Name, this.records, Version) = (name, records, records.VersionOf(name));
-        _ = Value;
+        _ = Read(records.Latest(name));
     }
 
     /// <summary>The record's name.</summary>
@@ -23,8 +23,10 @@ public sealed class SharedRecord<T>
     public long Version { get; }
 
     /// <summary>A copy of the value, including what this attempt has set; the type's default if there is none. Changing the copy has no effect without <see cref="Set"/>.</summary>
-    public T? Value =>
-        records.ValueOf(Name) is not { ValueKind: not JsonValueKind.Null } json ? default
+    public T? Value => Read(records.ValueOf(Name));
+
+    private T? Read(JsonElement? stored) =>
+        stored is not { ValueKind: not JsonValueKind.Null } json ? default
         : AgentValue.TryRead<T>(json, $"records.{Name}", ReadRules.Tolerant, out var value, out var problem) ? value
         : throw problem!;
 
@@ -37,6 +39,7 @@ public sealed class SharedRecord<T>
     public void Set(T? value) =>
         records.Change(
             Name,
+            value,
             before =>
             {
                 var node = JsonSerializer.SerializeToNode(value, AgentJson.Options);

@@ -7,7 +7,12 @@ using Coordination.Contracts.V1;
 namespace Coordination.Workers;
 
 /// <summary>The questions that an attempt asks people: each returns its answer, or suspends the attempt until there is one.</summary>
-internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> answers, QuestionIds ids, Suspension suspension)
+internal sealed partial class StepQuestions(
+    IReadOnlyDictionary<string, JsonElement> answers,
+    QuestionIds ids,
+    Suspension suspension,
+    EffectSession? session
+)
 {
     private const string ApprovalPrefix = "approval:";
 
@@ -15,13 +20,25 @@ internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> ans
 
     public T Ask<T>(string questionId, string question, TimeSpan? openFor)
     {
-        var id = ids.Of(questionId, question);
+        if (Unanswered(ids.Of(questionId, question), question, openFor, out T? value) is not { } open)
+        {
+            return value!;
+        }
+
+        ids.Record(questionId);
+        throw suspension.Raise(open);
+    }
+
+    /// <summary>Returns the question to ask, or null if it has a valid answer.</summary>
+    private InputRequiredException? Unanswered<T>(string id, string question, TimeSpan? openFor, out T? value)
+    {
+        value = default;
         var note = "";
         if (answers.TryGetValue(id, out var answer))
         {
-            if (AgentValue.TryRead<T>(answer, "answer", out var value, out var problem))
+            if (AgentValue.TryRead<T>(answer, "answer", out value, out var problem))
             {
-                return value!;
+                return null;
             }
 
             note = $"The last answer was refused ({Text.Bounded(problem!.Message, 300).TrimEnd('.')}). ";
@@ -38,11 +55,12 @@ internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> ans
             );
         }
 
-        ids.Record(questionId);
         var text = note.Length + question.Length <= InputRequired.MaxQuestionLength ? note + question : question;
-        throw suspension.Raise(
-            new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), openFor) { IsFromAgent = true, RefusesAnswer = note.Length > 0 }
-        );
+        return new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), openFor)
+        {
+            IsFromAgent = true,
+            RefusesAnswer = note.Length > 0,
+        };
     }
 
     /// <summary>
@@ -50,15 +68,22 @@ internal sealed class StepQuestions(IReadOnlyDictionary<string, JsonElement> ans
     /// another call, and a second equal call is a second question.
     /// </summary>
     /// <returns>The call's number among equal ones, from 1; null if the person has rejected it.</returns>
-    public int? Approve(string tool, IDictionary<string, object?>? arguments)
+    public async Task<int?> ApproveAsync(string tool, IDictionary<string, object?>? arguments)
     {
         var json = JsonSerializer.SerializeToElement(arguments?.ToDictionary() ?? [], ChatJson.Options);
         var calls = Array.ConvertAll(CanonicalForms.Of(json), form => $"{tool} with {Encoding.UTF8.GetString(form)}");
         var call = answers.ContainsKey(ApprovalId(calls[^1])) ? calls[^1] : calls[0];
         var id = ApprovalId(call);
+        if (session?.Scheduler is not null)
+        {
+            return await AskAsync<bool>(id, $"May the agent call {call}", openFor: null, ending: Again, CancellationToken.None) ? 1 : null;
+        }
+
         var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
-        return Ask<bool>(id, $"May the agent call {call}{(number == 1 ? "" : $" again (call {number})")}?", openFor: null) ? number : null;
+        return Ask<bool>(id, $"May the agent call {call}{Again(number)}", openFor: null) ? number : null;
     }
+
+    private static string Again(int number) => number == 1 ? "?" : $" again (call {number})?";
 
     private static string ApprovalId(string call) => ApprovalPrefix + Digest.Of(call + EffectScope.Current?.Key);
 }

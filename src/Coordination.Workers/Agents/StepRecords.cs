@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -12,14 +13,23 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     private readonly Dictionary<string, JsonElement> changed = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
 
+    /// <summary>Set under strict replay. The history then has every read and change, so code that a replay skips keeps its changes.</summary>
+    public StepScheduler? Scheduler { get; set; }
+
+    private Lock Gate => Scheduler?.Gate ?? gate;
+
     /// <summary>The changes for the reply; null if the step has no records.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Changes
     {
         get
         {
-            lock (gate)
+            lock (Gate)
             {
-                return stored.Count == 0 ? null : changed.ToDictionary(StringComparer.Ordinal);
+                return stored.Count == 0
+                    ? null
+                    : stored
+                        .Keys.Where(name => Changed(name) is not null)
+                        .ToDictionary(name => name, name => Changed(name)!.Value, StringComparer.Ordinal);
             }
         }
     }
@@ -27,7 +37,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     /// <summary>Adds a record unless the step has it. A test has no plan that names its records.</summary>
     public void Declare(string name, RecordValue record)
     {
-        lock (gate)
+        lock (Gate)
         {
             stored.TryAdd(name, record);
         }
@@ -35,7 +45,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
 
     public long VersionOf(string name)
     {
-        lock (gate)
+        lock (Gate)
         {
             return Stored(name).Version;
         }
@@ -43,22 +53,65 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
 
     public JsonElement? ValueOf(string name)
     {
-        lock (gate)
+        lock (Gate)
         {
-            return changed.TryGetValue(name, out var value) ? value : Stored(name).Value;
+            if (Scheduler is not { } scheduler)
+            {
+                return Latest(name);
+            }
+
+            var read = scheduler.Take(
+                new Request(RequestKind.RecordRead, name, $"{Stored(name).Version}"),
+                added => added with { Value = $"{LastChange(name)?.Number ?? 0}" }
+            );
+            return Parse(scheduler.History.Find(int.Parse(read.Request.Value!, CultureInfo.InvariantCulture))) ?? Stored(name).Value;
         }
     }
 
-    public void Change(string name, Func<JsonElement?, JsonElement> change)
+    /// <summary>Returns the newest value without recording a read.</summary>
+    public JsonElement? Latest(string name)
     {
-        lock (gate)
+        lock (Gate)
         {
-            var value = change(ValueOf(name));
-            changed[name] = RecordTable.Fault(stored.Keys.Select(one => (one, one == name ? value : ValueOf(one)))) is { } fault
-                ? throw new PermanentFailure($"The record was not changed: {fault}.", ReasonCode.ContractInvalid)
-                : value;
+            return Changed(name) ?? Stored(name).Value;
         }
     }
+
+    /// <param name="name">The record.</param>
+    /// <param name="given">The value as the agent passed it, which identifies the change in a history.</param>
+    /// <param name="change">Computes the stored value from the present one.</param>
+    public void Change(string name, object? given, Func<JsonElement?, JsonElement> change)
+    {
+        lock (Gate)
+        {
+            if (Scheduler is { } scheduler)
+            {
+                var request = new Request(RequestKind.RecordChange, name, $"{Stored(name).Version} {ArgumentHash.Of(given)}");
+                scheduler.Take(request, added => added with { Value = Checked(name, change(Latest(name))).GetRawText() });
+            }
+            else
+            {
+                changed[name] = Checked(name, change(Latest(name)));
+            }
+        }
+    }
+
+    private static JsonElement? Parse(RequestState? change) => change is null ? null : JsonElement.Parse(change.Request.Value!);
+
+    private JsonElement Checked(string name, JsonElement value) =>
+        RecordTable.Fault(stored.Keys.Select(one => (one, one == name ? value : Latest(one)))) is { } fault
+            ? throw new PermanentFailure($"The record was not changed: {fault}.", ReasonCode.ContractInvalid)
+            : value;
+
+    private JsonElement? Changed(string name) => changed.TryGetValue(name, out var value) ? value : Parse(LastChange(name));
+
+    // A compensation releases its locks between late retries, so it can get a newer version, to which its earlier changes do not apply.
+    private RequestState? LastChange(string name) =>
+        Scheduler
+            ?.History.Named(RequestKind.RecordChange, name)
+            .LastOrDefault(change =>
+                !change.IsWithdrawn && change.Request.Hash!.StartsWith($"{Stored(name).Version} ", StringComparison.Ordinal)
+            );
 
     private RecordValue Stored(string name) =>
         stored.GetValueOrDefault(name)

@@ -10,21 +10,22 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
-    public async Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken)
+    /// <summary>Starts the child run and waits for its end. If the history has matched the request, the stored plan may lack optional members of this one.</summary>
+    public async Task<RunInfo> CallAsync(string name, RunPlan plan, bool isInHistory, CancellationToken cancellationToken)
     {
         suspension.ThrowIfRaised();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
-        var end = await EndAsync(name, plan, allowed: false, either.Token);
+        var end = await EndAsync(name, plan, allowed: false, isInHistory, either.Token);
         if (end is { Status: "rejected", Reason: ReasonCode.DepthExceeded })
         {
-            end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, either.Token) : end;
+            end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, isInHistory, either.Token) : end;
         }
 
         suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
-    private async Task<RunInfo> EndAsync(string name, RunPlan plan, bool allowed, CancellationToken cancellationToken)
+    private async Task<RunInfo> EndAsync(string name, RunPlan plan, bool allowed, bool isInHistory, CancellationToken cancellationToken)
     {
         var id = ChildRunId.IdOf(step, settings.Undoes, name, allowed);
         RunInfo? end;
@@ -36,7 +37,15 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
                     async () =>
                     {
                         await step.FlushAsync();
-                        return await runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, cancellationToken);
+                        return await runs.CallAsync(
+                            id,
+                            plan,
+                            step,
+                            name,
+                            settings.MayHaveHistory || allowed,
+                            isInHistory,
+                            cancellationToken
+                        );
                     }
                 ) ?? await EndBeforeIdleAsync(id, name, cancellationToken);
         }

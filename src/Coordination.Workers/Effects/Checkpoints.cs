@@ -13,7 +13,20 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
     private const int MostBytes = 64 * 1024;
     private readonly ConcurrentDictionary<string, byte[]> values = new(StringComparer.Ordinal);
 
-    public async Task KeepAsync<T>(string name, T value)
+    /// <summary>Set under strict replay.</summary>
+    public CheckpointHistory? History { get; set; }
+
+    public Task KeepAsync<T>(string name, T value) => History?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, value);
+
+    private async Task AppendAsync<T>(string name, T value)
+    {
+        var record = RecordOf(name, value);
+        suspension.ThrowIfRaised();
+        await journal.AppendAsync(record);
+        values[name] = record.Result!;
+    }
+
+    private JournalRecord RecordOf<T>(string name, T value)
     {
         if (string.IsNullOrWhiteSpace(name) || name.Length > MostName)
         {
@@ -29,9 +42,10 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
             );
         }
 
-        suspension.ThrowIfRaised();
-        await journal.AppendAsync(journal.Decision(Prefix + name, "") with { Result = json });
-        values[name] = json;
+        return journal.Decision(Prefix + name, "") with
+        {
+            Result = json,
+        };
     }
 
     /// <summary>Whether the record is a checkpoint of the agent's own. The winner of a timeout is stored like one.</summary>
@@ -41,7 +55,9 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
         && !tool.StartsWith(Prefix + TimeoutPrefix, StringComparison.Ordinal);
 
     public T Find<T>(string name, T otherwise) =>
-        values.TryGetValue(name, out var json) ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)! : otherwise;
+        (History is null ? values.GetValueOrDefault(name) : History.Find(name)) is { } json
+            ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)!
+            : otherwise;
 
     public static bool IsCheckpoint(JournalRecord record) =>
         record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }

@@ -19,6 +19,12 @@ internal sealed record EffectIntent
     /// <summary>SHA-256 of <see cref="Args"/> in hex: the same key with another hash is a conflict.</summary>
     public required string ArgsHash { get; init; }
 
+    /// <summary>Identifies the request in a history: the <see cref="ArgumentHash"/>, and the repetition if the caller has numbered it.</summary>
+    public string? RequestHash { get; init; }
+
+    public Request Request =>
+        new(IsKept ? RequestKind.Effect : RequestKind.Read, Tool.Id, RequestHash) { Arguments = IsKept ? Args : null };
+
     /// <summary>The scope's values for a person to read, canonical.</summary>
     public string ScopeText { get; init; } = "";
 

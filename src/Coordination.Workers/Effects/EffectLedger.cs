@@ -50,10 +50,7 @@ internal sealed class EffectLedger(
     {
         var records = await journal.LoadAsync(cancellationToken);
         (resumed, BegunAt) = (true, journal.Now);
-        if (
-            records.FirstOrDefault(r => r.Definition != settings.Definition && !settings.ContinuesFrom.Contains(r.Definition ?? "")) is
-            { } other
-        )
+        if (records.FirstOrDefault(record => !CanContinue(record.Definition ?? "")) is { } other)
         {
             throw new SuspendSignal(new Wait.CompatibleWorker(null, other.Definition ?? ""));
         }
@@ -74,6 +71,14 @@ internal sealed class EffectLedger(
         fallbacks.Replay(records);
         Resumed = records;
     }
+
+    private bool CanContinue(string definition) =>
+        definition == settings.Definition
+        || settings.ContinuesFrom.Contains(definition)
+        || (
+            definition.EndsWith(HistoryWriter.DefinitionSuffix, StringComparison.Ordinal)
+            && CanContinue(definition[..^HistoryWriter.DefinitionSuffix.Length])
+        );
 
     /// <summary>Whether the attempt has read the journal. The first attempt of a step has nothing to read.</summary>
     public bool IsResumed => resumed;

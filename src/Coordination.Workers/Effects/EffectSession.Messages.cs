@@ -13,7 +13,7 @@ internal sealed partial class EffectSession
 
     /// <summary>Messages that the step received earlier and that this attempt has not, because the agent took another path.</summary>
     public IEnumerable<string> ForgottenMessages =>
-        ledger.Resumed.Any(ReceiveCall.IsRecord)
+        Scheduler is null && ledger.Resumed.Any(ReceiveCall.IsRecord)
             ? Mailbox
                 .Calls.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
                 .Select(call => $"message {call.Name} ({call.Message!.Value.Id})")
@@ -25,6 +25,11 @@ internal sealed partial class EffectSession
         if (IsVote)
         {
             throw new InvalidOperationException("A vote belongs to no run, so it cannot receive messages.");
+        }
+
+        if (Scheduler is not null)
+        {
+            return ScheduleReceiveAsync<T>(name, key, timeout, cancellationToken);
         }
 
         var call = Mailbox.Calls.NextAsync(name, key);

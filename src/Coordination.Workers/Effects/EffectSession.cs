@@ -79,7 +79,11 @@ internal sealed partial class EffectSession
     public EffectState? Find(string key) => ledger.Find(key);
 
     /// <inheritdoc cref="EffectLedger.ResumeAsync"/>
-    public Task ResumeAsync(CancellationToken cancellationToken) => ledger.ResumeAsync(cancellationToken);
+    public async Task ResumeAsync(CancellationToken cancellationToken)
+    {
+        await ledger.ResumeAsync(cancellationToken);
+        StartHistory();
+    }
 
     /// <summary>Waits for calls in flight and flushes the journal, so that nothing happens after the reply and all that it depends on is stored.</summary>
     public async Task EndAsync()
@@ -118,7 +122,10 @@ internal sealed partial class EffectSession
 
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
         ledger.AsRecorded(
-            EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision)
+            EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
+            {
+                RequestHash = Scheduler is null ? null : ArgumentHash.Of(args),
+            }
         );
 
     /// <summary>Performs an effect, or replays its recorded result.</summary>
@@ -129,11 +136,25 @@ internal sealed partial class EffectSession
         CallNotes<T>? notes
     )
     {
+        if (Scheduler is not null)
+        {
+            return ScheduleAsync(
+                intent.Request with
+                {
+                    IsKeyed = true,
+                },
+                added => added with { Key = intent.Key, Value = intent.ArgsHash },
+                pending => RequestAsync(AsRequested(intent, pending.Request), call, probe, notes),
+                CancellationToken.None
+            );
+        }
+
         Values.Calling(intent.Key);
         return RequestAsync(intent, call, probe, notes);
     }
 
-    private async Task<T> RequestAsync<T>(
+    /// <summary>Like <see cref="PerformAsync"/>, for a caller that has scheduled the request itself.</summary>
+    public async Task<T> RequestAsync<T>(
         EffectIntent intent,
         Func<string, CancellationToken, Task<T>> call,
         Func<string, CancellationToken, Task<ProbeAnswer<T>>>? probe,
@@ -189,6 +210,12 @@ internal sealed partial class EffectSession
                 || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown)
             )
         {
+            if (signal is SuspendSignal { Wait: var wait } && Scheduler?.Current.Call is not null)
+            {
+                // Parallel branches go on until they wait too, so that the step is suspended with all their waits.
+                await Suspension.IdleAsync(wait, TimeSpan.Zero, CancellationToken.None);
+            }
+
             Suspension.Raise(signal);
             throw;
         }
@@ -285,7 +312,14 @@ internal sealed partial class EffectSession
         var json = JsonSerializer.Deserialize<JsonElement>(result);
         return typeof(T) == typeof(JsonElement) ? (T)(object)json
             : json.ValueKind == JsonValueKind.Null ? default!
-            : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", out var value, out var problem) ? value!
+            : AgentValue.TryRead<T>(
+                json,
+                $"effects.{intent.Tool.Name}",
+                Scheduler is null ? ReadRules.Strict : ReadRules.Tolerant,
+                out var value,
+                out var problem
+            )
+                ? value!
             : throw problem!;
     }
 
@@ -312,7 +346,10 @@ internal sealed partial class EffectSession
         ledger.AsRecorded(
             intent.KeyedBy(hash =>
                 KeyOf((intent.IsKept ? "call:" : "read:") + intent.Tool.Id, repetition == 0 ? [hash] : [hash, $"{repetition}"])
-            )
+            ) with
+            {
+                RequestHash = repetition == 0 ? intent.RequestHash : $"{intent.RequestHash}#{repetition}",
+            }
         );
 
     /// <inheritdoc cref="SessionSettings.Spending"/>

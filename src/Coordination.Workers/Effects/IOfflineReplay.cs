@@ -8,4 +8,7 @@ internal interface IOfflineReplay
 
     /// <summary>Throws the difference from the recording, for a check or a wait for a message that has no recorded result.</summary>
     void Receiving(ReceiveCall call);
+
+    /// <summary>Notes a request whose failure or cancellation the history has supplied.</summary>
+    void Replayed(Request request);
 }

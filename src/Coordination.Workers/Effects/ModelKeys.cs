@@ -100,6 +100,15 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         }
     }
 
+    /// <summary>Reserves a key that the history has allocated.</summary>
+    public void Take(string key)
+    {
+        lock (gate)
+        {
+            taken.Add(key);
+        }
+    }
+
     /// <summary>Frees the key of a call that has ended without a response.</summary>
     public void Release(ModelKey key, ModelAddress to)
     {

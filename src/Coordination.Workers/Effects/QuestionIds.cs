@@ -17,6 +17,11 @@ internal sealed class QuestionIds(StepJournal? journal)
     private readonly List<Use> used = [];
     private readonly List<Use> recorded = [];
 
+    public static string Numbered(string id, int number) =>
+        number == 1 ? id
+        : $"{id}#{number}" is { Length: <= MaxLength } numbered ? numbered
+        : $"{id[..60]}~{Digest.Of(id)}#{number}";
+
     /// <summary>The id under which this use of a question is asked and answered.</summary>
     public string Of(string id, string question)
     {
@@ -83,9 +88,6 @@ internal sealed class QuestionIds(StepJournal? journal)
     {
         public bool HasSiblings { get; init; }
 
-        public string FullId =>
-            Number == 1 ? Id
-            : $"{Id}#{Number}" is { Length: <= MaxLength } numbered ? numbered
-            : $"{Id[..60]}~{Digest.Of(Id)}#{Number}";
+        public string FullId => Numbered(Id, Number);
     }
 }

@@ -36,7 +36,10 @@ internal sealed class ReplayGuard(
     /// <summary>Effects that the step made earlier and that this attempt has not requested, because the agent took another path.</summary>
     public IReadOnlyList<string> Forgotten =>
         [
-            .. Unrequested(effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted)
+            .. Unrequested(
+                    journal.Scheduler?.ExcusedKeys(afterRetry: false),
+                    effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted
+                )
                 .Take(MaxListed)
                 .Select(effect => $"{effect.Tool} ({effect.Key})"),
         ];
@@ -124,12 +127,20 @@ internal sealed class ReplayGuard(
     /// </summary>
     private IReadOnlyList<EffectState> Undecided(EffectIntent intent)
     {
+        var excused = journal.Scheduler?.ExcusedKeys(afterRetry: true);
+        if (excused is { Count: 0 })
+        {
+            return [];
+        }
+
         lock (gate)
         {
-            var earlier = Unrequested(effect =>
-                effect.CalledBy.CompareTo(newestAnswer) < 0
-                && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
-                && StopScopes.NameOfTool(effect.Tool) == StopScopes.NameOfTool(intent.Tool.Id)
+            var earlier = Unrequested(
+                excused,
+                effect =>
+                    effect.CalledBy.CompareTo(newestAnswer) < 0
+                    && effect.Status is not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone)
+                    && StopScopes.NameOfTool(effect.Tool) == StopScopes.NameOfTool(intent.Tool.Id)
             );
             return earlier.Count == 0 || IsAllowed(earlier, intent) ? [] : earlier;
         }
@@ -173,7 +184,8 @@ internal sealed class ReplayGuard(
     private static string PrefixOf(IReadOnlyList<EffectState> earlier) =>
         $"{QuestionPrefix}{Digest.Of(string.Concat(earlier.Select(effect => effect.Key).Order(StringComparer.Ordinal)))}:";
 
-    private IReadOnlyList<EffectState> Unrequested(Func<EffectState, bool> condition)
+    /// <summary>Under strict replay, only the effects that the history has excused can have been left out.</summary>
+    private IReadOnlyList<EffectState> Unrequested(HashSet<string>? excused, Func<EffectState, bool> condition)
     {
         lock (gate)
         {
@@ -182,6 +194,7 @@ internal sealed class ReplayGuard(
                 : ledger.Where(effect =>
                     effect.Class != EffectClass.Pure
                     && !requested.Contains(effect.Key)
+                    && excused?.Contains(effect.Key) is not false
                     && condition(effect)
                     && !received.Any(outer => NestedEffects.IsInside(effect, outer))
                 );

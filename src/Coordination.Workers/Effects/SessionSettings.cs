@@ -42,6 +42,12 @@ internal sealed record SessionSettings
     /// <summary>Set in a test: advances the clock to the next message of a name, at most to the given time.</summary>
     public Func<string, DateTimeOffset, CancellationToken, Task>? SkipWaitAsync { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
+    public bool StrictReplay { get; init; }
+
+    /// <summary>Makes the settings for a step with a history.</summary>
+    public Func<ReplaySettings> Replay { get; init; } = () => new();
+
     /// <summary>Stops the attempt.</summary>
     public CancellationToken Stop { get; init; }
 

@@ -77,6 +77,17 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
             );
     }
 
+    /// <summary>Tracks a failure that the history has recorded.</summary>
+    public EffectFailure Replayed(EffectFailure failure)
+    {
+        lock (gate)
+        {
+            var about = failure.Key ?? failure.Tool;
+            asked[about] = asked.GetValueOrDefault(about) + (failure.Retryable ? 0 : 1);
+            return open[about] = failure;
+        }
+    }
+
     /// <summary>Tracks a failure that belongs to no single effect.</summary>
     public EffectFailure Add(string about, EffectFailure failure)
     {

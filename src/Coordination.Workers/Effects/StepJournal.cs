@@ -13,6 +13,14 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
 
     /// <summary>The appends in flight that have taken buffered records.</summary>
     private readonly List<Task> carrying = [];
+    private HistoryWriter? history;
+
+    /// <summary>Null unless the step has a history.</summary>
+    public StepScheduler? Scheduler { get; private set; }
+
+    /// <summary>Stores the scheduler's history with every append from now on.</summary>
+    public void Use(StepScheduler scheduler) =>
+        (Scheduler, history) = (scheduler, new HistoryWriter(scheduler, journal, () => Decision(JournalKind.HistoryTool, "")));
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;
@@ -68,7 +76,9 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
         try
         {
             return result =
-                before.Count + records.Length == 0 ? AppendResult.Stored : await journal.AppendAsync([.. before, .. records], change);
+                history is not null ? await history.AppendAsync([.. before, .. records], change)
+                : before.Count + records.Length == 0 ? AppendResult.Stored
+                : await journal.AppendAsync([.. before, .. records], change);
         }
         finally
         {
@@ -141,7 +151,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             Epoch = settings.Epoch,
             Worker = settings.Worker,
             At = journal.Now,
-            Definition = settings.Definition,
+            Definition = history is null ? settings.Definition : settings.Definition + HistoryWriter.DefinitionSuffix,
             TraceId = Activity.Current?.TraceId.ToString(),
         };
 }

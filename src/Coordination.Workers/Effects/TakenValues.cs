@@ -12,7 +12,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     private const string Time = "now";
     private const string Id = "id";
     private const string Number = "random";
-    private const string SleepEnd = "sleep";
+    public const string SleepEnd = "sleep";
     private const string After = "after:";
     private const string AtStart = After + "start";
 
@@ -71,6 +71,17 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
 
     private string Take(string kind, Func<string> make)
     {
+        if (journal.Scheduler is { } scheduler)
+        {
+            var name = kind switch
+            {
+                Time => nameof(Now),
+                Id => nameof(NewId),
+                _ => nameof(NextRandom),
+            };
+            return scheduler.Take(new Request(RequestKind.Value, name), added => added with { Value = make() }).Request.Value!;
+        }
+
         var inside = EffectScope.Current?.Key ?? ToolCall.CurrentId;
         var sequence = inside ?? Sequence;
         lock (gate)

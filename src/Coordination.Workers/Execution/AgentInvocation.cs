@@ -20,7 +20,7 @@ internal static class AgentInvocation
             reply = command switch
             {
                 ExecuteCommand step => await ExecuteAsync(agent, step, context, effects, services, stop),
-                CompensateCommand undo => await UndoAsync(agent, undo, context, services, stop),
+                CompensateCommand undo => await context.RunAsync(() => UndoAsync(agent, undo, context, services, stop)),
                 VoteCommand vote => await VoteAsync(agent, vote, context, effects, services, stop),
                 _ => throw new ArgumentOutOfRangeException(nameof(command)),
             };
@@ -43,7 +43,7 @@ internal static class AgentInvocation
             return reply.With(context.SharedRecords.Changes);
         }
 
-        effects.Fallbacks.Revoke(failure);
+        effects.RetryAfter(failure);
         await effects.FlushAsync();
         throw failure;
     }
@@ -72,7 +72,7 @@ internal static class AgentInvocation
         CancellationToken stop
     )
     {
-        var output = await agent.Adapter.ExecuteAsync(services, command.Input, context, stop);
+        var output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, command.Input, context, stop));
         var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten);
         // The host's limits are checked here: if the host refused the reply, the run would wait for it in vain.
         return BodyLimits.Check(reply.Message) is [var problem, ..]
@@ -101,7 +101,7 @@ internal static class AgentInvocation
         CancellationToken stop
     )
     {
-        var vote = await Votes.AskAsync(agent, command, services, context, stop);
+        var vote = await context.RunAsync(() => Votes.AskAsync(agent, command, services, context, stop));
         if (!vote.Chooses)
         {
             // An abstention asserts nothing that a caught failure could make wrong.

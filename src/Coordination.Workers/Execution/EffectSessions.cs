@@ -6,6 +6,7 @@ namespace Coordination.Workers;
 /// <summary>Opens the effect session of an attempt.</summary>
 internal sealed class EffectSessions(
     IUnitOfWorkFactory units,
+    ClaimStore claims,
     JournalStore journal,
     JournalReader reader,
     EffectStore effects,
@@ -27,6 +28,8 @@ internal sealed class EffectSessions(
     ILoggerFactory loggers
 )
 {
+    private readonly QuietTimes quietTimes = new();
+
     public EffectSession Open(Attempt attempt)
     {
         var claim = attempt.Claim;
@@ -51,6 +54,8 @@ internal sealed class EffectSessions(
                 HasSlot = true,
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
+                StrictReplay = attempt.Agent.Options.StrictReplay,
+                Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,
                 StopCause = () => attempt.Cause,
                 KeepPrompts = attempt.Agent.Options.KeepPrompts,
@@ -71,7 +76,32 @@ internal sealed class EffectSessions(
         )
         {
             // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.
-            MayHaveHistory = claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand,
+            MayHaveHistory =
+                claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand || attempt.Agent.Options.StrictReplay,
         };
+    }
+
+    private ReplaySettings ReplayOf(Attempt attempt)
+    {
+        var (runId, stepId) = (attempt.Claim.Command.RunId, attempt.Claim.Command.StepId);
+        return new ReplaySettings
+        {
+            SentAt = attempt.Claim.Envelope.SentAt,
+            IsTransient = error => FailureClassifier.Classify(error, attempt.Agent.Options).Class != Contracts.FailureClass.Permanent,
+            QuietTime = length => quietTimes.Of(runId, stepId, length),
+            LateCall = (length, quiet) =>
+            {
+                var resumes = quietTimes.LateCall(runId, stepId, length, quiet);
+                _ = resumes ? Detached.Run(() => ResumeAsync(attempt)) : null;
+                return resumes;
+            },
+        };
+    }
+
+    /// <summary>Resumes a step once its suspension is stored. If that fails, the step resumes at the end of its wait.</summary>
+    private async Task ResumeAsync(Attempt attempt)
+    {
+        await attempt.Completion;
+        await claims.ResumeAsync(attempt.Claim).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

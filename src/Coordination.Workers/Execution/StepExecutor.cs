@@ -81,6 +81,14 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             if (effects is { MayHaveHistory: true })
             {
                 await effects.ResumeAsync(stop);
+                context.UseHistory(effects);
+                CurrentStep.Value =
+                    effects.Scheduler is not null && CurrentStep.Value is { } current
+                        ? current with
+                        {
+                            History = effects,
+                        }
+                        : CurrentStep.Value;
             }
 
             await using var scope = scopes.CreateAsyncScope();

@@ -55,6 +55,9 @@ public sealed class InputRequiredException : Exception
 
     internal JsonNode? AnswerSchema { get; }
 
+    /// <summary>When the step resumes even without an answer, because it also waits for something else.</summary>
+    internal TimeSpan? ResumeAfter { get; set; }
+
     /// <summary>The agent's own code asked for the wait, not the library on behalf of an effect.</summary>
     internal bool IsFromAgent { get; init; }
 

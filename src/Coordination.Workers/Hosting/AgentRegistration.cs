@@ -7,7 +7,10 @@ namespace Coordination.Workers;
 internal sealed partial class AgentRegistration : IClaimTaker
 {
     public IEnumerable<string> Contracts => BodyContract.SpokenBy(Contract);
-    public IEnumerable<string> Definitions => Options.ContinuesFrom.Prepend(Definition);
+    public IEnumerable<string> Definitions =>
+        Options
+            .ContinuesFrom.Prepend(Definition)
+            .SelectMany(definition => (string[])[definition, definition + HistoryWriter.DefinitionSuffix]);
 
     /// <param name="type">The agent type's name.</param>
     /// <param name="options">The agent's options.</param>

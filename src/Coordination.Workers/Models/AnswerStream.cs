@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Text;
 using System.Threading.Channels;
 using Coordination.Contracts;
 using Microsoft.Extensions.AI;
@@ -17,10 +19,17 @@ internal sealed class AnswerStream
     /// <summary>Bounded by <see cref="BodyLimits.Most"/>, as the answer is.</summary>
     private readonly Channel<ChatResponseUpdate> live = Channel.CreateUnbounded<ChatResponseUpdate>();
     private readonly List<ChatResponseUpdate> held = [];
+    private readonly ConcurrentQueue<string> seen = new();
     private volatile bool hasBegun;
 
     /// <summary>Whether the agent has been given a part. From then on, no other try may answer in this attempt.</summary>
     public bool HasBegun => hasBegun;
+
+    /// <summary>The text of the parts that the agent has been given; null if there is none.</summary>
+    public string? SeenText => seen.IsEmpty ? null : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(string.Concat(seen)));
+
+    /// <summary>Gives the agent what it saw of a stream that was cancelled.</summary>
+    public void Replay(string text) => live.Writer.TryWrite(new ChatResponseUpdate(ChatRole.Assistant, text));
 
     public static bool WasBroken(EffectState? call) => call?.Detail?.StartsWith(Broken, StringComparison.Ordinal) is true;
 
@@ -30,18 +39,23 @@ internal sealed class AnswerStream
     /// <summary>Yields the parts of the answer that the call records or replays.</summary>
     public async IAsyncEnumerable<ChatResponseUpdate> PartsAsync(Task<ChatResponse> call)
     {
-        var ended = CompleteAsync(call);
         try
         {
-            await foreach (var update in live.Reader.ReadAllAsync())
+            // The call's end continues the agent directly. Through the channel it could overtake, or fall behind, the results around it.
+            for (var hasEnded = false; !hasEnded; )
             {
-                yield return update;
+                hasEnded = await Task.WhenAny(call, live.Reader.WaitToReadAsync().AsTask()) == call;
+                while (live.Reader.TryRead(out var update))
+                {
+                    seen.Enqueue(update.Text);
+                    yield return update;
+                }
             }
         }
         finally
         {
             // An agent that leaves its loop early acts on a part of the answer, so a replay must find that answer.
-            await ended;
+            await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         var recorded = await call;
@@ -137,12 +151,6 @@ internal sealed class AnswerStream
             ),
         ];
         return copy;
-    }
-
-    private async Task CompleteAsync(Task call)
-    {
-        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        live.Writer.Complete();
     }
 
     /// <summary>The updates that were held back. A tool gets its arguments as they are recorded, so that every attempt works with the same values.</summary>

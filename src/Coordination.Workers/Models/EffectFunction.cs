@@ -12,6 +12,12 @@ namespace Coordination.Workers;
 internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, RepeatedReads reads)
     : DelegatingAIFunction(inner)
 {
+    public const string NotRepeated =
+        "This call was not made again, because an equal one was made earlier in this step. This is the earlier result:";
+
+    /// <summary>The tool call that a person has just approved.</summary>
+    public static AsyncLocal<FunctionInvocationContext?> ApprovedCall { get; } = new();
+
     /// <summary>
     /// Set for a function that declares no scope. Its effects are told apart by all their arguments, and by how many equal calls a person has approved
     /// before.
@@ -36,12 +42,18 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         try
         {
             var first = FirstIntent(arguments);
-            var intent = IsRepeatable ? Repeated(first, call) : first;
+            var intent = IsRepeatable && session.Scheduler is null ? Repeated(first, call) : first;
             if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
             {
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
+            if (session.Scheduler is { } scheduler)
+            {
+                return await ScheduleAsync(scheduler, first with { TargetCheck = TargetCheck }, arguments, call);
+            }
+
+            session.Values.Calling(intent.Key);
             var result = await PerformAsync(intent with { TargetCheck = TargetCheck }, arguments);
             if (call is null || (!IsRepeatable && WhenDuplicate is null))
             {
@@ -67,6 +79,59 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         }
     }
 
+    /// <summary>Whether the step's history has a finished call with this scope, which no approval can repeat. The answer is recorded.</summary>
+    public bool HasUsedScope(AIFunctionArguments arguments)
+    {
+        if (session.Scheduler is not { } scheduler || tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent })
+        {
+            return false;
+        }
+
+        try
+        {
+            var isUsed = session.Find(FirstIntent(arguments).Key) is { Status: EffectStatus.Succeeded };
+            return scheduler
+                .Take(new Request(RequestKind.Value, $"the scope of {tool.Id}"), added => added with { IsSuppressed = isUsed })
+                .Request.IsSuppressed;
+        }
+        catch (ArgumentException)
+        {
+            // The call tells the model what its arguments lack.
+            return false;
+        }
+    }
+
+    private Task<object?> ScheduleAsync(
+        StepScheduler scheduler,
+        EffectIntent first,
+        AIFunctionArguments arguments,
+        FunctionInvocationContext? call
+    )
+    {
+        var isApprovedAgain = tool.Scope.Count == 0 && call is not null && ApprovedCall.Value == call;
+        return session.ScheduleAsync(
+            first.Request,
+            added => Repeated().Allocate(added, first, call, isApprovedAgain),
+            async pending =>
+            {
+                lock (scheduler.Gate)
+                {
+                    Repeated().Seen(pending.Request, first, call);
+                }
+
+                var result = await PerformAsync(session.AsRequested(first, pending.Request), arguments);
+                // The earlier request may have failed or been left out, and then this one has made the call.
+                pending.Value = pending.Recorded is null
+                    ? (pending.Request.IsSuppressed && !pending.HasCalled ? "duplicate" : null)
+                    : pending.Recorded.Value;
+                return pending.Value is null ? result : WhenDuplicate?.Invoke(result) ?? $"{NotRepeated} {ToolResult.Write(result).Json}";
+            },
+            CancellationToken.None
+        );
+
+        RepeatedCalls Repeated() => reads.InHistory ??= new RepeatedCalls(session, scheduler.History);
+    }
+
     private EffectIntent FirstIntent(AIFunctionArguments arguments)
     {
         var isRead = tool.Class == EffectClass.Pure;
@@ -83,7 +148,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     private async Task<object?> PerformAsync(EffectIntent intent, AIFunctionArguments arguments)
     {
         string? detail = null;
-        var json = await session.PerformAsync(
+        var json = await session.RequestAsync(
             intent,
             async (_, token) =>
             {

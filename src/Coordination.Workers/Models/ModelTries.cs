@@ -31,11 +31,63 @@ internal sealed class ModelTries(
         var (usable, cause) = Usable();
         var basic = PromptHash.Basic(prompt, options);
         var hashes = session.ModelKeys.Candidates(PromptHash.Of(basic, options));
-        var recorded = hashes
-            .Select(hash => session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]))
-            .FirstOrDefault(found => found is not null);
-        var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
-        var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hashes[0]);
+        var parts = new Lazy<PromptPart[]>(() => PromptHash.Parts(basic, options));
+        if (session.Scheduler is null)
+        {
+            var recorded = TakeRecorded();
+            var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
+            var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hashes[0]);
+            return (await TryEachAsync(key, usable, cause, parts, cancellationToken), legacy is not null);
+        }
+
+        try
+        {
+            var response = session.ScheduleAsync(
+                new Request(RequestKind.Model, StopScopes.Models, hashes[0]) { Model = usable[0].To.Model },
+                added => added with { Key = (TakeRecorded() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
+                async call =>
+                {
+                    session.ModelKeys.Take(call.Request.Key!);
+                    try
+                    {
+                        return await TryEachAsync(new ModelKey(call.Request.Key!, call.Request.Hash!), usable, cause, parts, call.Token);
+                    }
+                    catch (OperationCanceledException)
+                    {
+                        call.Value = Stream?.SeenText;
+                        throw;
+                    }
+                },
+                cancellationToken
+            );
+            if (session.Scheduler.LastCompletion is { CancelledAfterMs: not null, Value: { } seen })
+            {
+                Stream?.Replay(seen);
+            }
+
+            return (await response, false);
+        }
+        catch (EffectFailure failure) when (failure.Key is { } key)
+        {
+            // The history throws a recorded failure without a try.
+            Failed(new ModelKey(key, hashes[0]), usable[^1], failure);
+            throw;
+        }
+
+        ModelKey? TakeRecorded() =>
+            hashes
+                .Select(hash => session.ModelKeys.TakeRecorded(hash, [.. usable.Select(route => route.To)]))
+                .FirstOrDefault(found => found is not null);
+    }
+
+    private async Task<ChatResponse> TryEachAsync(
+        ModelKey key,
+        List<ModelRoute> usable,
+        string? cause,
+        Lazy<PromptPart[]> parts,
+        CancellationToken cancellationToken
+    )
+    {
         var known = session.Find(key.Value);
         var first = AfterBrokenStream(known, usable);
         cause ??= first > 0 ? known!.Detail : null;
@@ -49,11 +101,11 @@ internal sealed class ModelTries(
                     route,
                     next + 1 < usable.Count,
                     ArgumentsOf(route, cause),
-                    new(() => PromptHash.Parts(basic, options)),
+                    parts,
                     cancellationToken
                 );
                 Answered(response, session.Find(key.Value)?.Args, usable, isFresh);
-                return (response, legacy is not null);
+                return response;
             }
             catch (RouteUnavailableException) when (Stream is { HasBegun: true })
             {
@@ -65,14 +117,18 @@ internal sealed class ModelTries(
             }
             catch (Exception error)
             {
-                session.ModelKeys.Release(key, route.To);
-                if (error is EffectFailure failure)
-                {
-                    session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
-                }
-
+                Failed(key, route, error);
                 throw;
             }
+        }
+    }
+
+    private void Failed(ModelKey key, ModelRoute route, Exception error)
+    {
+        session.ModelKeys.Release(key, route.To);
+        if (error is EffectFailure failure)
+        {
+            session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
         }
     }
 
@@ -131,7 +187,8 @@ internal sealed class ModelTries(
                 Describe = (span, withContent) => ChatSpan.Describe(span, route, sent, options, fresh, withContent),
             },
         };
-        var answer = await session.PerformAsync(
+        session.Values.Calling(intent.Key);
+        var answer = await session.RequestAsync(
             intent,
             async (_, token) => RecordedResponse.Write(fresh = await AskAsync(token)),
             probe: null,

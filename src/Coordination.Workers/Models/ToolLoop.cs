@@ -12,13 +12,18 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
     private readonly EffectSession session;
     private readonly RepeatedReads reads;
-    private readonly Func<string, IDictionary<string, object?>, int?> approve;
+    private readonly Func<string, IDictionary<string, object?>, Task<int?>> approve;
 
     /// <param name="model">The journaled model.</param>
     /// <param name="session">The attempt's effects.</param>
     /// <param name="reads">The attempt's reads by models.</param>
     /// <param name="approve">Asks a person about a call. Returns its number among equal calls, or null if the person has rejected it.</param>
-    public ToolLoop(IChatClient model, EffectSession session, RepeatedReads reads, Func<string, IDictionary<string, object?>, int?> approve)
+    public ToolLoop(
+        IChatClient model,
+        EffectSession session,
+        RepeatedReads reads,
+        Func<string, IDictionary<string, object?>, Task<int?>> approve
+    )
         : base(model)
     {
         (this.session, this.reads, this.approve) = (session, reads, approve);
@@ -42,18 +47,23 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         CancellationToken cancellationToken = default
     ) => base.GetStreamingResponseAsync(messages, WithApprovals(options), cancellationToken);
 
-    protected override ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
+    protected override async ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
     {
         var repetition = 0;
         if (context.Function is AwaitsApproval awaiting)
         {
-            if (approve(context.Function.Name, context.Arguments) is not { } number)
+            context.Function = awaiting.Function;
+            // An approval cannot repeat a call whose scope is used, so nobody is asked.
+            if (context.Function.GetService<EffectFunction>()?.HasUsedScope(context.Arguments) is not true)
             {
-                return ValueTask.FromResult<object?>(Rejected);
-            }
+                if (await approve(context.Function.Name, context.Arguments) is not { } number)
+                {
+                    return Rejected;
+                }
 
-            // A person who approves an equal call a second time wants it made a second time.
-            (context.Function, repetition) = (awaiting.Function, number - 1);
+                // A person who approves an equal call a second time wants it made a second time.
+                (EffectFunction.ApprovedCall.Value, repetition) = (context, number - 1);
+            }
         }
 
         if (context.Function.GetService<EffectFunction>() is null)
@@ -65,7 +75,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
             };
         }
 
-        return base.InvokeFunctionAsync(context, cancellationToken);
+        return await base.InvokeFunctionAsync(context, cancellationToken);
     }
 
     private ChatOptions? WithApprovals(ChatOptions? options)

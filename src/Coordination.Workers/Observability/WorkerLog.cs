@@ -252,6 +252,13 @@ internal static partial class WorkerLog
     public static partial void ResultNotKept(this ILogger logger, Exception exception, string? tool, string stepId, Guid runId, int bytes);
 
     [LoggerMessage(
+        3249,
+        LogLevel.Warning,
+        "A replay will not skip to checkpoint {Checkpoint}, because the call {Call} had not ended. Await or cancel it before KeepAsync"
+    )]
+    public static partial void CheckpointNotUsed(this ILogger logger, string checkpoint, string call);
+
+    [LoggerMessage(
         3248,
         LogLevel.Warning,
         "Step {StepId} of run {RunId} skipped message {MessageId} named {Name}: its payload does not fit {Type}"

@@ -33,6 +33,12 @@ public sealed class AgentOptions
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>
+    /// Records the order of every call and result, so that a resumed step makes the same decisions and gets the same values, also in races, parallel branches and
+    /// loops with checkpoints. A step whose replay differs is held before it acts. The option applies to steps that begin while it is set.
+    /// </summary>
+    public bool StrictReplay { get; set; }
+
+    /// <summary>
     /// How long a step that waits for a child run or a message keeps its slot and its memory before it is suspended. If null, one second, provided that another
     /// slot is free. 0 to 1 day; the attempt's timeout keeps running.
     /// </summary>

@@ -26,12 +26,22 @@ internal sealed class Suspension(TimeProvider time)
     private long? raisedAt;
     private int lateThrows;
     private bool agentReturned;
+    private bool isRaised;
 
     /// <summary>Completes when the agent keeps running into the signal, as a loop that retries every exception does. Its worker then ends the attempt.</summary>
     public Task Ignored => ignored.Task;
 
     /// <summary>What the attempt is doing, which decides when a wait that the agent awaits suspends it.</summary>
     public AttemptActivity Activity { get; } = new(time);
+
+    /// <summary>Replaces <see cref="IdleAsync"/> under strict replay, where the scheduler knows all calls.</summary>
+    public Func<Wait, TimeSpan, CancellationToken, Task>? Scheduler { get; set; }
+
+    /// <summary>Is called when the first signal has been raised.</summary>
+    public Action? Raised { get; set; }
+
+    /// <summary>Whether a signal has ever been raised.</summary>
+    public bool IsRaised => Volatile.Read(ref isRaised);
 
     /// <summary>Whether the cause of a signal is gone. Only a test, which may use one context for several attempts, can remove a cause.</summary>
     public Predicate<Exception> HasLapsed { get; set; } = _ => false;
@@ -94,22 +104,43 @@ internal sealed class Suspension(TimeProvider time)
             }
         }
 
-        Throwing(signal);
+        Throwing(signal, EffectScope.Current);
+        Announce();
         return signal;
+    }
+
+    /// <summary>Records the signals of all waits at once, so that no reader sees a part of them.</summary>
+    public void RaiseAll(IEnumerable<Exception> all)
+    {
+        lock (gate)
+        {
+            signals.AddRange(all);
+        }
+
+        Announce();
+    }
+
+    private void Announce()
+    {
+        if (!Interlocked.Exchange(ref isRaised, true))
+        {
+            Raised?.Invoke();
+        }
     }
 
     public void ThrowIfRaised()
     {
         if (BlocksCaller && Signal is { } signal)
         {
-            Throwing(signal);
+            Throwing(signal, EffectScope.Current);
             throw signal;
         }
     }
 
-    private void Throwing(Exception signal)
+    /// <summary>Notes that the signal is about to be thrown inside a call, or at the agent's own code.</summary>
+    public void Throwing(Exception signal, EffectScope? inside)
     {
-        EffectScope.Current?.Suspend(signal);
+        inside?.Suspend(signal);
         lock (gate)
         {
             if (time.GetElapsedTime(raisedAt ??= time.GetTimestamp()) >= Looping.After && ++lateThrows >= Looping.Throws)
@@ -118,6 +149,9 @@ internal sealed class Suspension(TimeProvider time)
             }
         }
     }
+
+    /// <summary>Has the worker end the attempt without waiting for the agent.</summary>
+    public void Abandon() => ignored.TrySetResult();
 
     public void AgentReturned()
     {
@@ -131,7 +165,10 @@ internal sealed class Suspension(TimeProvider time)
     /// <param name="wait">What the agent awaits.</param>
     /// <param name="atLeast">How long it keeps its slot even if the attempt is idle.</param>
     /// <param name="cancellationToken">Fires when the wait has ended.</param>
-    public async Task IdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken)
+    public Task IdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken) =>
+        (Scheduler ?? GuessIdleAsync)(wait, atLeast, cancellationToken);
+
+    private async Task GuessIdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken)
     {
         lock (gate)
         {

@@ -49,6 +49,12 @@ internal abstract record Wait(string Reason, string For)
         public override bool IsAwaited => true;
     }
 
+    /// <summary>A person's answer. The step waits for it by ending its attempt with the question.</summary>
+    internal sealed record Answer(InputRequiredException Question) : Wait(WaitReason.Other, $"an answer to '{Question.QuestionId}'")
+    {
+        public override bool IsAwaited => true;
+    }
+
     /// <summary>An operator's stop covers the step's next call.</summary>
     internal sealed record Paused(FleetStop Stop) : Wait(WaitReason.Paused, $"the end of {Stop.InWords}")
     {

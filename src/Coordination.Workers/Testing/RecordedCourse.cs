@@ -82,7 +82,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
         }
 
-        await Timing.TurnAsync(intent.Key);
+        await (session().Scheduler is null ? Timing.TurnAsync(intent.Key) : Task.CompletedTask);
         if (move is not (EffectMove.Call or EffectMove.Probe))
         {
             return;
@@ -107,6 +107,14 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
                 new(intent.Tool.Id, $"the recording ends during {intent.Tool.Id}.", "(no outcome)", "(waits for it)") { Hint = Ending }
             ),
         };
+    }
+
+    public void Replayed(Request request)
+    {
+        lock (gate)
+        {
+            _ = request.Kind == RequestKind.ChildRun ? started.Add(request.Name) : requested.Add(request.Key ?? "");
+        }
     }
 
     public void Receiving(ReceiveCall call)
@@ -134,7 +142,10 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
 
             started.Add(name);
-            if (PlanHash.Of(JsonSerializer.Deserialize<RunPlan>(recorded.Plan, ContractJson.Options)!) != PlanHash.Of(plan))
+            if (
+                session().Scheduler?.Current.Call?.IsKnown is not true
+                && PlanHash.Of(JsonSerializer.Deserialize<RunPlan>(recorded.Plan, ContractJson.Options)!) != PlanHash.Of(plan)
+            )
             {
                 throw Raise(Divergence.Between(name, $"child run '{name}' has another plan", JsonNode.Parse(recorded.Plan), actual));
             }

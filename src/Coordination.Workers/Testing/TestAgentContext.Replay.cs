@@ -74,7 +74,7 @@ public sealed partial class TestAgentContext
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // On its own thread, because a loop that retries every exception may never yield.
         var execution = Task.Run(
-            () => Course.Threads.TrackAsync(() => agent.ExecuteAsync(input, this, stop.Token)),
+            () => Course.Threads.TrackAsync(() => RunAsync(() => agent.ExecuteAsync(input, this, stop.Token))),
             CancellationToken.None
         );
         if (await Task.WhenAny(execution, Suspension.Ignored).WaitAsync(cancellationToken) != execution)
@@ -152,8 +152,8 @@ public sealed partial class TestAgentContext
             SkipsEarlierAttempts = withCheckpoints,
             HasCheckpoints = all.Exists(Checkpoints.IsAgents),
         };
-        // A journal in memory loads synchronously.
-        context.Session.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
+        // Opening the session reads the journal, so a damaged one is refused here.
+        _ = context.Session;
         return context;
     }
 

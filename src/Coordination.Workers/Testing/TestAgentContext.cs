@@ -67,6 +67,11 @@ public sealed partial class TestAgentContext : AgentContext
             throw new InvalidOperationException("An exported step has no next attempt. Load the export again for another replay.");
         }
 
+        if (!IsSuspended)
+        {
+            Session.RetryAfter(error: null);
+        }
+
         await Session.FlushAsync();
         var next = new TestAgentContext(journal)
         {
@@ -84,10 +89,17 @@ public sealed partial class TestAgentContext : AgentContext
             BudgetLeft = BudgetLeft,
             FencingToken = FencingToken + 1,
             Records = Records,
+            StrictReplay = StrictReplay,
+            Resumes = true,
         };
-        await next.Session.ResumeAsync(CancellationToken.None);
+        _ = next.Session;
         return next;
     }
+
+    /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>. Each execution then needs its own context, from <see cref="NextAttemptAsync()"/>.</summary>
+    public bool StrictReplay { get; init; }
+
+    private bool Resumes { get; init; }
 
     /// <summary>What the agent reported, in order.</summary>
     public IReadOnlyList<(int? Percent, string? Note)> Progress => progress;
@@ -202,15 +214,18 @@ public sealed partial class TestAgentContext : AgentContext
         lock (sleeping)
         {
             var isNext = sleeping.Min() == end;
-            if (isNext && end - journal.Now is { Ticks: > 0 } left)
+            if (isNext)
             {
-                // Rounding up hides the moments that the test itself has taken since the sleep began.
-                journal.Skipped += TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds));
+                SkipTo(end);
             }
 
             return isNext;
         }
     }
+
+    // Rounding up hides the moments that the test itself has taken since the sleep began.
+    private void SkipTo(DateTimeOffset end) =>
+        journal.Skipped += TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((end - journal.Now).TotalSeconds)));
 
     private static RunInfo Refused =>
         new()
@@ -280,6 +295,13 @@ public sealed partial class TestAgentContext : AgentContext
                 Tenant = Tenant,
                 Definition = TestDefinition,
                 Offline = course,
+                StrictReplay = StrictReplay,
+                Replay = () =>
+                    new ReplaySettings
+                    {
+                        SkipTo = SkipTo,
+                        ArrivalOf = (name, until) => journal.Messages.Next(name, until)?.SentAt ?? until,
+                    },
                 SkipWaitAsync = SkipWaitAsync,
                 Epoch = 1,
                 Worker = "test",
@@ -294,7 +316,14 @@ public sealed partial class TestAgentContext : AgentContext
             },
             records
         );
-        opened.Suspension.HasLapsed = HasLapsed;
+        if (Resumes || StrictReplay || course is not null)
+        {
+            // A journal in memory loads synchronously.
+            opened.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
+            UseHistory(opened);
+        }
+
+        opened.Suspension.HasLapsed = opened.Scheduler is null ? HasLapsed : _ => false;
         return opened;
     }
 

@@ -29,7 +29,7 @@ internal sealed class Listeners : IAsyncDisposable
     public T Get<T>()
         where T : notnull => host.Services.GetRequiredService<T>();
 
-    public static async Task<Listeners> CreateAsync(bool onServers, bool start = true)
+    public static async Task<Listeners> CreateAsync(bool onServers, bool start = true, bool strictReplay = false)
     {
         var fleet = new Listeners();
         var broker = onServers ? await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token) : null;
@@ -46,7 +46,10 @@ internal sealed class Listeners : IAsyncDisposable
         );
         builder
             .Services.AddSingleton(fleet)
-            .AddAgent<Listener>("listener", agent => (agent.Concurrency, agent.WaitInPlace) = (32, TimeSpan.Zero));
+            .AddAgent<Listener>(
+                "listener",
+                agent => (agent.Concurrency, agent.WaitInPlace, agent.StrictReplay) = (32, TimeSpan.Zero, strictReplay)
+            );
         builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         fleet.host = builder.Build();
         await fleet.Get<SchemaMigrator>().MigrateAsync(cancellationToken: Token);

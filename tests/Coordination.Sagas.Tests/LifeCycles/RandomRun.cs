@@ -223,6 +223,7 @@ internal sealed class RandomRun(int seed)
                 Attempt = step.Attempt,
                 QuestionId = "q",
                 Question = "?",
+                ResumeAfterMs = seed % 2 == 0 ? null : 1_000,
             },
             new InputAnswered
             {

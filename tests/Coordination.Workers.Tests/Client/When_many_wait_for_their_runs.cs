@@ -93,6 +93,7 @@ public sealed class When_many_wait_for_their_runs
             table.Columns.Add("not_compensated", typeof(string));
             table.Columns.Add("problems", typeof(string));
             table.Columns.Add("cost", typeof(string));
+            table.Columns.Add("ended_at", typeof(DateTimeOffset));
             foreach (var run in statement.Parameters[0].Value is Guid[] many ? many.Where(Over.Contains) : [])
                 table.Rows.Add("COMPLETED", null, null, null, null, DateTimeOffset.UnixEpoch, run);
             using var reader = table.CreateDataReader();

@@ -108,11 +108,12 @@ public sealed class When_text_has_several_spellings
     }
 
     [Theory, InlineData(Spellings.Composed), InlineData(Spellings.Decomposed)]
-    public void An_approval_is_found(string spelling) =>
-        TestAgentContext
-            .WithAnswer("approval:" + Digest.Of($$"""pay with {"to":"{{spelling}}"}"""), true)
-            .Questions.Approve("pay", new Dictionary<string, object?> { ["to"] = Spellings.Decomposed })
-            .ShouldBe(1);
+    public async Task An_approval_is_found(string spelling) =>
+        (
+            await TestAgentContext
+                .WithAnswer("approval:" + Digest.Of($$"""pay with {"to":"{{spelling}}"}"""), true)
+                .Questions.ApproveAsync("pay", new Dictionary<string, object?> { ["to"] = Spellings.Decomposed })
+        ).ShouldBe(1);
 
     private static string HashOf(object value, string spelling) =>
         Spellings.Hash(CanonicalJson.Of(JsonSerializer.SerializeToElement(value)), spelling);

@@ -12,7 +12,7 @@ namespace Coordination.Workers;
 /// 3. the wait polls while the attempt keeps its slot, and suspends the attempt once that is idle.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never used.")]
-internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension, ReceiveCalls calls)
+internal sealed partial class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension, ReceiveCalls calls)
 {
     /// <summary>Resuming a step can take this long, so a shorter wait keeps its slot.</summary>
     private static readonly TimeSpan InSlot = TimeSpan.FromSeconds(1);
@@ -30,6 +30,9 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
     private volatile bool hasProgressed;
 
     public ReceiveCalls Calls => calls;
+
+    /// <summary>A step whose messages come faster than it handles them never waits. Resuming it starts its timeout again.</summary>
+    private bool IsDueToRestart => hasProgressed && EffectScope.Current is null && journal.Now > settings.HalfOfTimeout;
 
     /// <summary>Lets the check in flight end, and starts no other: a wait that the agent has abandoned must not take a message.</summary>
     public async Task CloseAsync()
@@ -64,6 +67,11 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
             suspension.Activity.WaitEnded();
         }
 
+        return MessageOf<T>(call);
+    }
+
+    private static RunMessage<T>? MessageOf<T>(ReceiveCall call)
+    {
         if (call.Message is not var (id, sentAt, json))
         {
             return null;
@@ -98,9 +106,8 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
     private async Task ResolveAsync<T>(ReceiveCall call, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         settings.Offline?.Receiving(call);
-        if (timeout is not null && hasProgressed && EffectScope.Current is null && journal.Now > settings.HalfOfTimeout)
+        if (timeout is not null && IsDueToRestart)
         {
-            // A step whose messages come faster than it handles them never waits. Resuming it starts its timeout again.
             throw suspension.Raise(new SuspendSignal(new Message(call.Name) { EndsAt = journal.Now }));
         }
 
@@ -148,11 +155,7 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
             var polls = 0;
             do
             {
-                var pause = Math.Min(
-                    Backoff.After(Math.Min(polls++, 30), PollInterval.First, PollInterval.Longest).Ticks,
-                    (until - journal.Now).Ticks
-                );
-                if (await Task.WhenAny(idle, Task.Delay(TimeSpan.FromTicks(Math.Max(pause, 0)), settings.Time, decided.Token)) == idle)
+                if (await Task.WhenAny(idle, Task.Delay(PauseBefore(polls++, until), settings.Time, decided.Token)) == idle)
                 {
                     await idle;
                     throw suspension.Raise(new SuspendSignal(wait));
@@ -164,6 +167,11 @@ internal sealed class Mailbox(SessionSettings settings, StepJournal journal, Sus
             await decided.CancelAsync();
         }
     }
+
+    private TimeSpan PauseBefore(int poll, DateTimeOffset until) =>
+        TimeSpan.FromTicks(
+            Math.Clamp((until - journal.Now).Ticks, 0, Backoff.After(Math.Min(poll, 30), PollInterval.First, PollInterval.Longest).Ticks)
+        );
 
     /// <summary>Journals the call's result if it has one now, or else that it waits. Returns whether it has a result.</summary>
     private async Task<bool> CheckAsync<T>(ReceiveCall call, TimeSpan? timeout, CancellationToken cancellationToken)

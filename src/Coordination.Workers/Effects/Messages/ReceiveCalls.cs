@@ -115,18 +115,27 @@ internal sealed class ReceiveCalls
         }
     }
 
-    private ReceiveCall New(ReceivePosition position, string branch, bool hasKey) =>
-        lastNumber < MaxCalls
-            ? new()
-            {
-                Number = ++lastNumber,
-                Position = position,
-                Branch = branch,
-                Effect = EffectScope.Current?.Keys.Last(),
-                HasKey = hasKey,
-            }
-            : throw new PermanentFailure(
+    public static void ThrowIfTooMany(int calls)
+    {
+        if (calls >= MaxCalls)
+        {
+            throw new PermanentFailure(
                 $"The step has checked for messages {MaxCalls:N0} times. Wait with ReceiveAsync instead of polling.",
                 ReasonCode.LivelockStopped
             );
+        }
+    }
+
+    private ReceiveCall New(ReceivePosition position, string branch, bool hasKey)
+    {
+        ThrowIfTooMany(lastNumber);
+        return new()
+        {
+            Number = ++lastNumber,
+            Position = position,
+            Branch = branch,
+            Effect = EffectScope.Current?.Keys.Last(),
+            HasKey = hasKey,
+        };
+    }
 }

@@ -1,0 +1,110 @@
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Workers;
+
+// Child runs.
+public abstract partial class AgentContext
+{
+#pragma warning disable RS0026 // The two overloads differ in their second parameter, which is required.
+    /// <summary>
+    /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
+    /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
+    /// </summary>
+    /// <param name="name">Identifies the child run within the step: 1 to 100 characters without spaces. Reusing a name with another plan fails.</param>
+    /// <param name="plan">The child run's plan. It ends by the parent's deadline, and is cancelled if the step fails or is cancelled.</param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <returns>The completed child run.</returns>
+    /// <exception cref="RunFailure">The child run did not complete.</exception>
+    /// <exception cref="ArgumentException">The plan or the name is invalid.</exception>
+    public Task<RunInfo> CallAsync(string name, RunPlan plan, CancellationToken cancellationToken = default) =>
+        CallChildAsync(name, plan, identity: plan, cancellationToken);
+
+    private Task<RunInfo> CallChildAsync(string name, RunPlan plan, object identity, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        if (string.IsNullOrEmpty(name) || name.Length > 100 || name.Any(c => c is <= ' ' or > '~'))
+        {
+            throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
+        }
+
+        if (SessionIfAny is { Scheduler: not null } session)
+        {
+            var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
+            return session.ScheduleAsync(request, allocate: null, call => AwaitChildAsync(call, plan), cancellationToken);
+        }
+
+        SessionIfAny?.Values.Calling(Digest.Of(name));
+        return StartAsync(name, plan, cancellationToken);
+    }
+
+    /// <summary>
+    /// Starts a child run of one step and returns that step's output. It waits as <see cref="CallAsync(string, RunPlan, CancellationToken)"/> does.
+    /// </summary>
+    /// <typeparam name="T">The output. Members that it does not declare are ignored.</typeparam>
+    /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
+    /// <param name="agentType">The agent type that executes the step. It is also the name of the plan and the id of the step.</param>
+    /// <param name="input">The step's input, an object.</param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <exception cref="RunFailure">The child run did not complete.</exception>
+    /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="T"/>.</exception>
+    public Task<T> CallAsync<T>(string name, string agentType, object? input, CancellationToken cancellationToken = default) =>
+        OutputAsync<T>(
+            name,
+            CallChildAsync(
+                name,
+                Plan.Named(agentType).Step(agentType, agentType, input).Build(),
+                new { agentType, input },
+                cancellationToken
+            )
+        );
+
+    private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan)
+    {
+        var (name, scheduler) = (call.Request.Name, Session.Scheduler!);
+        lock (scheduler.Gate)
+        {
+            if (scheduler.History.Named(RequestKind.ChildRun, name).First(first => !first.IsWithdrawn).Request.Hash != call.Request.Hash)
+            {
+                throw new PermanentFailure(
+                    $"This step has called '{name}' before, with another plan. Use another name for other work.",
+                    ReasonCode.IdempotencyConflict
+                );
+            }
+        }
+
+        try
+        {
+            var run = await StartAsync(name, plan, call.Token);
+            call.At = run.EndedAt;
+            return run;
+        }
+        catch (RunFailure failure)
+        {
+            call.At = failure.Run.EndedAt;
+            throw;
+        }
+    }
+
+    private static async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
+    {
+        var run = await child;
+        return run.Outputs.Count != 1 ? throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid)
+            : AgentValue.TryRead<T>(run.Outputs.Values.First(), $"runs.{name}", ReadRules.Tolerant, out var value, out var problem) ? value!
+            : throw problem!;
+    }
+
+#pragma warning restore RS0026
+
+    private protected virtual Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
+    {
+        var calls =
+            Calls
+            ?? throw new InvalidOperationException(
+                $"Agent type '{AgentType}' cannot start child runs here: a vote cannot wait, and an Inline agent runs inside a database transaction."
+            );
+        return Session.SuspendableAsync(() =>
+            calls.CallAsync(name, plan, isInHistory: Session.Scheduler?.Current.Call?.IsKnown is true, cancellationToken)
+        );
+    }
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Workers;
+
+/// <summary>Checkpoints under strict replay. A checkpoint is a position in the history: the flow that reads it continues there, and parallel flows replay as usual.</summary>
+internal sealed class CheckpointHistory(EffectSession session, StepScheduler scheduler, StepJournal journal, ILogger logger)
+{
+    /// <summary>The stored values, by the number of the request that saved them.</summary>
+    private readonly Dictionary<int, byte[]> stored = session
+        .Resumed.Where(Checkpoints.IsCheckpoint)
+        .GroupBy(record => int.Parse(record.ArgsHash!, CultureInfo.InvariantCulture))
+        .ToDictionary(records => records.Key, records => records.Last().Result!);
+
+    /// <summary>The values that this execution has read or saved.</summary>
+    private readonly Dictionary<string, byte[]?> current = new(StringComparer.Ordinal);
+
+    /// <summary>The names that each scope has used, with the number of the first read if that came first.</summary>
+    private readonly Dictionary<(ScopeScheduler, string), int?> used = [];
+
+    public Task KeepAsync(string name, JournalRecord record)
+    {
+        var scope = scheduler.Current.Scope;
+        return FlushAfterAsync(
+            session.ScheduleAsync(
+                new Request(RequestKind.Checkpoint, name),
+                added => added with { Texts = TextOf(scope, added), HasOpenCalls = HasOpenCalls(scope, added) },
+                async call =>
+                {
+                    if (call.Recorded is null)
+                    {
+                        await journal.AppendAsync(record with { ArgsHash = $"{call.Request.Number}" });
+                    }
+
+                    lock (scheduler.Gate)
+                    {
+                        if (call.IsKnown)
+                        {
+                            // The recorded request has this text already.
+                            TextOf(scope, call.Request);
+                        }
+
+                        used.TryAdd((scope, name), null);
+                        return current[name] = stored[call.Request.Number] = record.Result!;
+                    }
+                },
+                CancellationToken.None
+            )
+        );
+    }
+
+    public byte[]? Find(string name)
+    {
+        var flow = scheduler.Current;
+        lock (scheduler.Gate)
+        {
+            if (used.ContainsKey((flow.Scope, name)))
+            {
+                return current[name];
+            }
+
+            var read = scheduler.Take(new Request(RequestKind.CheckpointRead, name));
+            (used[(flow.Scope, name)], flow.Scope.Text.HasCheckpoints) = (read.Number, true);
+            Flow.Current = flow with { After = read.Number };
+            var checkpoint = scheduler
+                .History.Named(RequestKind.Checkpoint, name)
+                .Reverse()
+                .FirstOrDefault(one => CanContinueAt(one, read, flow.Scope));
+            if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
+            {
+                foreach (
+                    var (textName, text) in flow.Scope.Replay.Skip(read, checkpoint).SelectMany(skipped => skipped.Request.Texts ?? [])
+                )
+                {
+                    scheduler.Publish(text, textName, isFromCheckpoint: true);
+                }
+            }
+
+            return current[name] = checkpoint is null ? null : stored[checkpoint.Number];
+        }
+    }
+
+    private bool CanContinueAt(RequestState checkpoint, RequestState read, ScopeScheduler scope) =>
+        stored.ContainsKey(checkpoint.Number)
+        && !checkpoint.Request.HasOpenCalls
+        && (checkpoint.Request.Scope != scope.Key || scope.Replay.Matcher.CanSkip(read, checkpoint));
+
+    private bool HasOpenCalls(ScopeScheduler scope, Request checkpoint)
+    {
+        var isSkipped = SkippedBy(scope, checkpoint);
+        var open = scope.Open.FirstOrDefault(call =>
+            call is { Request.Kind: not RequestKind.Checkpoint, CallerToken.IsCancellationRequested: false }
+            && call.Request.Number > used.GetValueOrDefault((scope, checkpoint.Name))
+            && isSkipped(call.Request.Number)
+        );
+        if (open is not null)
+        {
+            logger.CheckpointNotUsed(checkpoint.Name, open.Request.Name);
+        }
+
+        return open is not null;
+    }
+
+    private Dictionary<string, string>? TextOf(ScopeScheduler scope, Request checkpoint) =>
+        scope.Text.TakeForCheckpoint(SkippedBy(scope, checkpoint));
+
+    /// <summary>Returns whether a request belongs to the flow that has read the checkpoint. If an async helper has read it, every request counts.</summary>
+    private Predicate<int> SkippedBy(ScopeScheduler scope, Request checkpoint)
+    {
+        return request =>
+            used.GetValueOrDefault((scope, checkpoint.Name)) is { } read && (Follows(request, read) || !Follows(checkpoint.After, read));
+
+        bool Follows(int request, int earlier) => scheduler.History.Find(request)?.CheckpointReads.Contains(earlier) is true;
+    }
+
+    /// <summary>Stores the requests that follow the checkpoint soon, because the next commit may be a long piece of work away.</summary>
+    private async Task FlushAfterAsync(Task saved)
+    {
+        await saved;
+        _ = Detached.Run(async () =>
+        {
+            await Task.Delay(QuietTimes.Shortest, scheduler.Settings.Time);
+            await journal.FlushAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        });
+    }
+}

@@ -1,0 +1,86 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Coordination.Workers;
+
+/// <summary>Stores the history in the journal. New entries join the next commit, and no record is committed before the entries that precede it.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never used.")]
+internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal journal, Func<JournalRecord> newRecord)
+{
+    /// <summary>Ends the definition in the records of a step with a history. A worker that does not know it leaves the step to another.</summary>
+    public const string DefinitionSuffix = "~history";
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+        Encoder = AgentJson.Options.Encoder,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    private readonly SemaphoreSlim turn = new(1);
+    private int stored;
+
+    /// <summary>Whether the record shows that its step has a history. An export has no definitions.</summary>
+    public static bool HasHistory(JournalRecord record) =>
+        IsHistory(record) || record.Definition?.EndsWith(DefinitionSuffix, StringComparison.Ordinal) is true;
+
+    private static bool IsHistory(JournalRecord record) =>
+        record is { Kind: JournalKind.Decision, Key: null, Tool: JournalKind.HistoryTool };
+
+    public static IEnumerable<HistoryEntry> Read(IEnumerable<JournalRecord> records) =>
+        // A commit with an unknown outcome can store its record twice.
+        records
+            .Where(IsHistory)
+            .DistinctBy(record => (record.Attempt, record.Epoch, record.ArgsHash))
+            .SelectMany(record => JsonSerializer.Deserialize<HistoryEntry[]>(record.Result, Json)!);
+
+    public async Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
+    {
+        int needed;
+        lock (scheduler.Gate)
+        {
+            needed = stored + scheduler.Unstored.Count;
+        }
+
+        if (Volatile.Read(ref stored) < needed)
+        {
+            await turn.WaitAsync();
+            try
+            {
+                if (stored < needed)
+                {
+                    return await AppendWithHistoryAsync(records, change);
+                }
+            }
+            finally
+            {
+                turn.Release();
+            }
+        }
+
+        return records.Count == 0 ? AppendResult.Stored : await journal.AppendAsync(records, change);
+    }
+
+    private async Task<AppendResult> AppendWithHistoryAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
+    {
+        HistoryEntry[] entries;
+        lock (scheduler.Gate)
+        {
+            entries = [.. scheduler.Unstored];
+        }
+
+        var history = newRecord() with { ArgsHash = $"{stored}", Result = JsonSerializer.SerializeToUtf8Bytes(entries, Json) };
+        var result = await journal.AppendAsync([history, .. records], change);
+        if (result == AppendResult.Stored)
+        {
+            lock (scheduler.Gate)
+            {
+                scheduler.Unstored.RemoveRange(0, entries.Length);
+                stored += entries.Length;
+            }
+        }
+
+        return result;
+    }
+}

@@ -1,0 +1,147 @@
+using System.Text.Json.Serialization;
+
+namespace Coordination.Workers;
+
+/// <summary>One entry of a step's history. The journal stores these records as JSON, so their names must not change.</summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
+[JsonDerivedType(typeof(Request), "request")]
+[JsonDerivedType(typeof(Completion), "completion")]
+[JsonDerivedType(typeof(Amendment), "amendment")]
+[JsonDerivedType(typeof(CallText), "text")]
+internal abstract record HistoryEntry;
+
+/// <summary>The agent has called its context.</summary>
+/// <param name="Kind">What it has asked for.</param>
+/// <param name="Name">The tool, child run, message, question, checkpoint or shared record.</param>
+/// <param name="Hash">Stands for the arguments, the prompt, the plan or the question's text.</param>
+internal sealed record Request(RequestKind Kind, string Name, string? Hash = null) : HistoryEntry
+{
+    /// <summary>Rises within the step, from 1.</summary>
+    public int Number { get; init; }
+
+    /// <summary>The previous awaited request of the same async flow; 0 at the start of the scope.</summary>
+    public int After { get; init; }
+
+    /// <summary>The checkpoint at which the flow had just continued. A replay that does not skip to it makes the request after it.</summary>
+    public int? AfterCheckpoint { get; init; }
+
+    /// <summary>The key of the effect whose call made the request; null for the agent's own code.</summary>
+    public string? Scope { get; init; }
+
+    /// <summary>Stands for the enclosing named branches and tool call.</summary>
+    public string? Branch { get; init; }
+
+    /// <summary>The model that a prompt addresses. A request that names none matches any.</summary>
+    public string? Model { get; init; }
+
+    /// <summary>What was allocated for the request: an idempotency key, or the id of a question or a submission.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>What was decided with the request, such as a time, an id or the end of a sleep.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>For a checkpoint, the text that its flow has published since the previous one.</summary>
+    public Dictionary<string, string>? Texts { get; init; }
+
+    /// <summary>For a checkpoint, whether a call of its flow had not ended. Skipping to such a checkpoint would lose that call's result.</summary>
+    public bool HasOpenCalls { get; init; }
+
+    /// <summary>The arguments of an effect, to show them when the step is held. The history does not store them.</summary>
+    internal byte[]? Arguments { get; init; }
+
+    /// <summary>Positive if the flow had awaited something other than the context: an upper bound on how long that took.</summary>
+    public int LagMs { get; init; }
+
+    /// <summary>Whether every equal request of the step has the same result, because the arguments determine its key.</summary>
+    public bool IsKeyed { get; init; }
+
+    /// <summary>Whether a model repeats an earlier call, which is not made again.</summary>
+    public bool IsSuppressed { get; init; }
+
+    internal (RequestKind, string, string?, string?) Identity => (Kind, Name, Hash, Branch);
+
+    /// <summary>Whether only its place in a flow distinguishes the request from equal ones that have other results.</summary>
+    internal bool IsNameless =>
+        Kind is RequestKind.Value or RequestKind.Sleep or RequestKind.RecordRead or RequestKind.Question
+        || this is { Kind: RequestKind.Message, Hash: null };
+
+    internal bool IsAwaited => IsAct || IsWait || Kind is RequestKind.Checkpoint or RequestKind.Read or RequestKind.Model;
+
+    internal bool IsAct => Kind is RequestKind.Effect or RequestKind.Command or RequestKind.ChildRun;
+
+    /// <summary>Whether its result is an event with a stored time, which may lie before the step resumed.</summary>
+    internal bool IsWait => Kind is RequestKind.Sleep or RequestKind.Message or RequestKind.ChildRun or RequestKind.Question;
+}
+
+internal enum RequestKind
+{
+    Value = 1,
+    Branch,
+    CheckpointRead,
+    Checkpoint,
+    RecordRead,
+    RecordChange,
+    Read,
+    Model,
+    Effect,
+
+    /// <summary>A submission, a ballot or a sent message.</summary>
+    Command,
+    ChildRun,
+    Sleep,
+    Message,
+    Question,
+}
+
+/// <summary>The agent has seen the end of a request. The result itself is usually elsewhere: in an outcome, a child run or an answer.</summary>
+internal sealed record Completion(int Request) : HistoryEntry
+{
+    /// <summary>A result that is stored nowhere else, as JSON.</summary>
+    public string? Value { get; init; }
+    public bool Threw { get; init; }
+    public RecordedFailure? Failure { get; init; }
+
+    /// <summary>Set if the agent's token cancelled the request: how long after the start of the scope.</summary>
+    public int? CancelledAfterMs { get; init; }
+}
+
+/// <summary>An <see cref="EffectFailure"/> as the agent saw it.</summary>
+internal sealed record RecordedFailure(
+    string Tool,
+    string Code,
+    bool Retryable,
+    TimeSpan? RetryAfter,
+    string? Detail,
+    string? Key,
+    IReadOnlyList<string> StillWorks
+)
+{
+    public static RecordedFailure Of(EffectFailure failure) =>
+        new(failure.Tool, failure.Code, failure.Retryable, failure.RetryAfter, failure.Detail, failure.Key, failure.StillWorks);
+
+    public EffectFailure ToException() => new(Tool, Code, Retryable, RetryAfter, Detail) { Key = Key, StillWorks = StillWorks };
+}
+
+/// <summary>Changes how later replays treat earlier requests.</summary>
+internal sealed record Amendment(AmendmentKind Kind, int[] Requests) : HistoryEntry;
+
+internal enum AmendmentKind
+{
+    /// <summary>Their failures or cancellations no longer count, so the calls are made again.</summary>
+    Retry = 1,
+
+    /// <summary>They were made after a failure that is retried, so the agent may not make them again.</summary>
+    FollowsRetry,
+
+    /// <summary>A replay did not reach their completions in order. Each takes a new position when it is delivered.</summary>
+    Unordered,
+
+    /// <summary>A replay need not make them again, but gets their results if it does.</summary>
+    Excused,
+
+    /// <summary>They match nothing any more: an answer no longer counts, and a change of a shared record is undone.</summary>
+    Withdrawn,
+}
+
+/// <summary>The text that one try of a call has published, by name.</summary>
+internal sealed record CallText(string Key, Dictionary<string, string> Texts) : HistoryEntry;

@@ -1,0 +1,128 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Contracts;
+
+namespace Coordination.Workers;
+
+/// <summary>A difference between a step's history and its replay that holds the step. Pure.</summary>
+/// <param name="Subject">Identifies the difference, so that an answer applies only to what the person saw.</param>
+/// <param name="Description">The first difference, for a person to read.</param>
+/// <param name="WaysOut">The answers that apply besides <c>retry</c> and <c>fail</c>, each with its consequence.</param>
+internal sealed record Nondeterminism(string Subject, string Description, params (string Answer, string Consequence)[] WaysOut)
+{
+    public const string QuestionPrefix = "nondeterminism:";
+    public const string KeepAnswers = "keep-answers";
+    public const string Continue = "continue";
+    public const string CheckpointSubject = "checkpoint";
+
+    private const string Fail = "fail";
+    private const int MaxListed = 20;
+
+    /// <summary>A held step replays at these intervals, so it continues by itself after a rollback.</summary>
+    private static readonly (TimeSpan First, TimeSpan Longest) RetryInterval = (TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10));
+
+    /// <summary>Whether a person has given this answer about a subject, or about any subject.</summary>
+    public static bool IsAnswered(IReadOnlyDictionary<string, JsonElement> answers, string answer, string? subject = null) =>
+        answers.Any(one =>
+            one.Key.StartsWith(subject is null ? QuestionPrefix : $"{QuestionPrefix}{subject}#", StringComparison.Ordinal)
+            && one.Value.ValueKind == JsonValueKind.String
+            && one.Value.ValueEquals(answer)
+        );
+
+    /// <param name="expected">The first recorded request that the replay has not made.</param>
+    /// <param name="actual">What the replay requests instead, if anything.</param>
+    /// <param name="ending">What the agent did, if it requests nothing.</param>
+    /// <param name="required">The recorded requests without which the step must not go on.</param>
+    public static Nondeterminism Of(Request expected, Request? actual, string ending, IReadOnlyList<Request> required)
+    {
+        var now =
+            actual is null ? ending
+            : (actual.Kind, actual.Name) != (expected.Kind, expected.Name) ? $"requests {Describe(actual)}"
+            : actual.Hash == expected.Hash && actual.Model == expected.Model ? "requests it in another branch"
+            : $"requests it with {ChangeOf(expected.Kind)}{ArgumentsOf(actual)}";
+        var more = required.Count > MaxListed ? $" and {required.Count - MaxListed} more" : "";
+        (string, string)[] keep = expected.Kind is RequestKind.Model or RequestKind.Read
+            ? [(KeepAnswers, "changed prompts and reads get their recorded results")]
+            : [];
+        return new(
+            Digest.Of(string.Join(',', required.Select(request => request.Number))),
+            $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
+                + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.",
+            [.. keep, (Continue, "the step goes on without these; they stand, and new effects are made in addition to them")]
+        );
+    }
+
+    public static Nondeterminism AfterCheckpoint(string checkpoint, Request skipped) =>
+        new(
+            CheckpointSubject,
+            $"After reading the checkpoint '{checkpoint}', the agent requests {Describe(skipped)}, which may repeat request {skipped.Number} or begin a new turn. "
+                + "Call Kept directly before the code that it skips, and KeepAsync at the end of that code.",
+            (Continue, "every request after a checkpoint counts as new")
+        );
+
+    public static Nondeterminism Unreadable(Request request, string problem) =>
+        new($"result-{request.Number}", $"The recorded result of {Describe(request)} cannot be used: {problem}");
+
+    /// <summary>Returns what ends the execution. A compensation cannot ask a person, so it only retries, and a vote abstains.</summary>
+    public Exception ToSignal(SchedulerSettings settings)
+    {
+        var text = $"The step's replay differs from its history. {Description}";
+        if (settings.Command is VoteCommand || IsAnswered(settings.Answers, Fail, Subject))
+        {
+            return new PermanentFailure(text, ReasonCode.IdempotencyConflict);
+        }
+
+        if (settings.Command.Compensating)
+        {
+            return new SuspendSignal(new Wait.Backoff(settings.Now() + TimeSpan.FromMinutes(1), text));
+        }
+
+        (string Answer, string Consequence)[] ways =
+        [
+            ("retry", "the step replays now"),
+            .. WaysOut,
+            (Fail, "the step fails, and its run is compensated"),
+        ];
+        var id = Enumerable
+            .Range(1, settings.Answers.Count + 1)
+            .Select(round => $"{QuestionPrefix}{Subject}#{round}")
+            .First(one => !settings.Answers.ContainsKey(one));
+        return new InputRequiredException(
+            id,
+            $"{text}\nThe step is held, and has made no new call. It continues by itself once a worker with the earlier code replays it. Or answer:"
+                + string.Concat(ways.Select(way => $"\n\"{way.Answer}\": {way.Consequence}.")),
+            new JsonObject { ["type"] = "string", ["enum"] = new JsonArray([.. ways.Select(way => JsonValue.Create(way.Answer))]) },
+            openFor: null
+        )
+        {
+            ResumeAfter = Backoff.After(Math.Min(settings.Command.Attempt - 1, 30), RetryInterval.First, RetryInterval.Longest),
+        };
+    }
+
+    private static string ArgumentsOf(Request request) =>
+        request.Arguments is { } json ? " " + Text.Bounded(Encoding.UTF8.GetString(json), 400) : "";
+
+    private static string ChangeOf(RequestKind kind) =>
+        kind switch
+        {
+            RequestKind.Model => "another prompt or model",
+            RequestKind.Question => "another text",
+            RequestKind.ChildRun => "another plan",
+            _ => "other arguments",
+        };
+
+    private static string Describe(Request request) =>
+        request.Kind switch
+        {
+            RequestKind.Value => $"a value of {request.Name}",
+            RequestKind.Sleep => "a sleep",
+            RequestKind.Model => "a model call",
+            RequestKind.ChildRun => $"the child run '{request.Name}'",
+            RequestKind.CheckpointRead => $"a read of the checkpoint '{request.Name}'",
+            RequestKind.RecordRead => $"a read of the record '{request.Name}'",
+            RequestKind.RecordChange => $"a change of the record '{request.Name}'",
+            RequestKind.Command => $"the {request.Name}",
+            var kind => $"the {EnumNames.Of(kind)} '{request.Name}'{ArgumentsOf(request)}",
+        };
+}

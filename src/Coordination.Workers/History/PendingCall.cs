@@ -1,0 +1,94 @@
+namespace Coordination.Workers;
+
+internal enum CallState
+{
+    /// <summary>Waits for its recorded turn, or for the end of the replay.</summary>
+    Queued,
+    Running,
+
+    /// <summary>Waits for an event, so the step may be suspended.</summary>
+    Waiting,
+
+    /// <summary>Has ended, or wants the turn to take a message.</summary>
+    Ready,
+}
+
+/// <summary>An awaited request whose end the agent has not seen yet. The scheduler's lock guards it.</summary>
+internal abstract class PendingCall(RequestState entry, CancellationToken token)
+{
+    public RequestState Entry => entry;
+    public Request Request => entry.Request;
+
+    /// <summary>The completion that the call replays; null for a live call.</summary>
+    public Completion? Recorded { get; } = entry.Completion;
+
+    /// <summary>Whether the history had the request before this execution made it.</summary>
+    public bool IsKnown { get; init; }
+
+    public CancellationToken CallerToken => token;
+
+    /// <summary>Cancels a live call. A recorded result wins over a token that fires earlier in the replay.</summary>
+    public CancellationToken Token => Recorded is null ? token : CancellationToken.None;
+
+    public CallState State { get; set; }
+
+    /// <summary>The stored time of the event that ended a wait.</summary>
+    public DateTimeOffset? At { get; set; }
+
+    /// <inheritdoc cref="Completion.Value"/>
+    public string? Value { get; set; }
+    public Exception? Error { get; set; }
+
+    /// <summary>Whether the effect's function was called for this request.</summary>
+    public bool HasCalled { get; set; }
+
+    /// <summary>Whether the agent went on to another call because of this one's end.</summary>
+    public bool HasReaction { get; set; }
+
+    /// <summary>Whether the call only limits other work, so that it never suspends the step by itself.</summary>
+    public bool IsTimeLimit { get; set; }
+    public PendingWait? Waiting { get; set; }
+
+    /// <summary>Set while the call waits for the turn to take a message.</summary>
+    public TaskCompletionSource? Turn { get; set; }
+
+    /// <summary>The caller's ambient state: its trace, its effect and its tool call.</summary>
+    public ExecutionContext? Context { get; } = ExecutionContext.Capture();
+
+    /// <summary>Produces the result, and keeps it for <see cref="Deliver"/>.</summary>
+    public abstract Task RunAsync();
+
+    /// <summary>Completes the agent's task, whose continuations run on the calling thread.</summary>
+    public abstract void Deliver();
+}
+
+internal sealed class PendingCall<T>(RequestState entry, Func<PendingCall, Task<T>> run, CancellationToken token)
+    : PendingCall(entry, token)
+{
+    private readonly TaskCompletionSource<T> delivered = new();
+    private T? result;
+
+    public Task<T> Task => delivered.Task;
+
+    public override async Task RunAsync() => result = await run(this);
+
+    public override void Deliver()
+    {
+        if (Error is null)
+        {
+            delivered.SetResult(result!);
+        }
+        else
+        {
+            delivered.SetException(Error);
+        }
+    }
+}
+
+/// <param name="Wait">What the call waits for.</param>
+/// <param name="InPlaceUntil">Until when the step keeps its slot even if it is idle, on the execution's clock.</param>
+internal sealed record PendingWait(Wait Wait, TimeSpan InPlaceUntil)
+{
+    /// <summary>Completes when the step is suspended, or when a test has skipped the time.</summary>
+    public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

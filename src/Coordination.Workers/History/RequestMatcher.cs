@@ -1,0 +1,176 @@
+using Identity = (Coordination.Workers.RequestKind, string, string?, string?);
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Finds the recorded request that the code of one scope is making again. Equal requests match in their recorded order, first among those that follow the same
+/// request of their flow. A nameless request matches only there. Pure, and not thread safe.
+/// </summary>
+internal sealed class RequestMatcher
+{
+    private readonly List<RequestState> recorded;
+    private readonly HashSet<RequestState> unmatched;
+    private readonly Dictionary<(int After, Identity), Queue<RequestState>> byPlace = [];
+    private readonly Dictionary<Identity, Queue<RequestState>> byIdentity = [];
+
+    /// <summary>For each place at which a flow can stand after it has read a checkpoint, the code that the flow skips.</summary>
+    private readonly Dictionary<int, SkippedCode> skips = [];
+
+    public RequestMatcher(IEnumerable<RequestState> requests)
+    {
+        recorded = [.. requests.Where(state => !state.IsWithdrawn)];
+        unmatched = [.. recorded];
+        foreach (var state in recorded)
+        {
+            byPlace.GetOrAdd((state.Request.After, state.Request.Identity)).Enqueue(state);
+            byIdentity.GetOrAdd(state.Request.Identity).Enqueue(state);
+            if (state.Request.AfterCheckpoint is { } checkpoint)
+            {
+                byPlace.GetOrAdd((checkpoint, state.Request.Identity)).Enqueue(state);
+            }
+        }
+    }
+
+    public IReadOnlyList<RequestState> Recorded => recorded;
+
+    /// <summary>The requests that the code has neither made again nor skipped, oldest first.</summary>
+    public IEnumerable<RequestState> Unmatched => recorded.Where(unmatched.Contains);
+
+    /// <summary>Whether a person has decided that changed prompts and reads get their recorded results.</summary>
+    public bool KeepsAnswers { get; init; }
+
+    /// <summary>Whether a person has decided that every call after a checkpoint is a new one.</summary>
+    public bool IgnoresSkipped { get; init; }
+
+    /// <summary>Set once the history cannot tell whether a request repeats a skipped one: the checkpoint's name, and the skipped request.</summary>
+    public (string Checkpoint, Request Request)? Ambiguity { get; private set; }
+
+    /// <inheritdoc cref="Request.AfterCheckpoint"/>
+    public int? CheckpointAt(int place) => skips.GetValueOrDefault(place)?.Checkpoint.Number;
+
+    public bool IsUnmatched(RequestState state) => unmatched.Contains(state);
+
+    /// <summary>Returns the recorded request, or null if the request is new.</summary>
+    public RequestState? Match(Request request)
+    {
+        var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
+        var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
+        found ??= First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
+        if (skip?.Repeated(request, found) is { } repeated)
+        {
+            return repeated;
+        }
+
+        found ??= request.IsNameless ? null : First(byIdentity.GetValueOrDefault(request.Identity), request);
+        found ??= KeepsAnswers ? Changed(request) : null;
+        if (skip?.Leave(request, found, unmatched) is { } ambiguous)
+        {
+            Ambiguity ??= (skip.Checkpoint.Name, ambiguous);
+        }
+
+        unmatched.Remove(found!);
+        return found;
+    }
+
+    /// <summary>
+    /// Whether a flow can continue at a checkpoint. If not, it continues at the one before, as if its worker had died a moment earlier. That is needed in two cases:
+    /// 1. the worker died before it stored what followed, so a new turn's values could not be told from the first turn's;
+    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race.
+    /// </summary>
+    public bool CanSkip(RequestState read, RequestState checkpoint)
+    {
+        if (checkpoint.Completion is null || recorded[^1].Number <= checkpoint.CompletedAfter)
+        {
+            if (Between(read, checkpoint).Exists(state => state.Request is { IsKeyed: false, Kind: not RequestKind.Checkpoint }))
+            {
+                return false;
+            }
+        }
+
+        return !IsOfFlow(checkpoint)
+            || recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && IsOfFlow(state))
+            || !recorded.Exists(state =>
+                !IsOfFlow(state)
+                && Math.Max(state.Number, state.CompletedAfter) >= read.Number
+                && (checkpoint.Completion is null || state.Number <= checkpoint.CompletedAfter)
+            );
+
+        bool IsOfFlow(RequestState state) => state.CheckpointReads.Contains(read.Number);
+    }
+
+    /// <summary>Returns the requests that a flow would skip by continuing at a checkpoint.</summary>
+    /// <param name="read">The flow's call of <c>Kept</c>.</param>
+    /// <param name="checkpoint">The call of <c>KeepAsync</c> whose value it gets.</param>
+    private List<RequestState> Between(RequestState read, RequestState checkpoint)
+    {
+        // An async helper that calls Kept leaves no trace in its caller's flow, so parallel flows cannot be told apart then.
+        var isOneFlow = checkpoint.CheckpointReads.Contains(read.Number);
+        var first = read.Number < checkpoint.Number ? read.Number : 0;
+        return
+        [
+            .. Unmatched.Where(state =>
+                state.Number > first
+                && state.Number <= checkpoint.Number
+                && state.Request.Kind != RequestKind.CheckpointRead
+                && (!isOneFlow || state.CheckpointReads.Contains(read.Number))
+            ),
+        ];
+    }
+
+    /// <summary>Continues the flow of <paramref name="read"/> at the checkpoint, and returns the requests that it skips.</summary>
+    public List<RequestState> Skip(RequestState read, RequestState checkpoint)
+    {
+        var skipped = Between(read, checkpoint);
+        unmatched.ExceptWith(skipped);
+        var before = skips.GetValueOrDefault(read.Request.After) is { HasLeft: false } pending ? pending : null;
+        if (before?.Checkpoint.Number > checkpoint.Number)
+        {
+            skips[read.Number] = before;
+            return skipped;
+        }
+
+        HashSet<int> places = [read.Number, .. skipped.Select(state => state.Number), .. before?.Places ?? []];
+        places.UnionWith(checkpoint.CheckpointReads.Contains(read.Number) ? [] : [read.Request.After]);
+        var firstTurn = skipped.TakeWhile(state => state.Request.Kind != RequestKind.Checkpoint);
+        var skip = new SkippedCode(
+            checkpoint.Request,
+            places,
+            IgnoresSkipped ? [] : [.. before?.FirstTurn ?? [], .. firstTurn],
+            [.. Unmatched.Where(state => state.Number > checkpoint.Number && places.Contains(state.Request.After))]
+        );
+        foreach (var place in places)
+        {
+            skips[place] = skip;
+        }
+
+        return skipped;
+    }
+
+    private RequestState? First(Queue<RequestState>? candidates, Request request)
+    {
+        while (candidates?.TryPeek(out var head) is true && !unmatched.Contains(head))
+        {
+            candidates.Dequeue();
+        }
+
+        return candidates?.FirstOrDefault(state =>
+            unmatched.Contains(state) && !state.IsWithdrawn && (request.Model is null || request.Model == state.Request.Model)
+        );
+    }
+
+    /// <summary>Returns the answered read or prompt whose place the request takes, if only one can be meant.</summary>
+    private RequestState? Changed(Request request)
+    {
+        var checkpoint = CheckpointAt(request.After);
+        var candidates = Unmatched
+            .Where(state => state is { Request.Kind: RequestKind.Read or RequestKind.Model, Completion: not null, IsUnordered: false })
+            .Where(state => state.Request.After == request.After || state.Request.After == checkpoint)
+            .Where(state => (state.Request.Kind, state.Request.Name, state.Request.Branch) == (request.Kind, request.Name, request.Branch))
+            .Take(2)
+            .ToList();
+        // Overlapping requests come in their recorded order only if their flows await nothing but the context.
+        return candidates is [var first, var second] && second.Number <= first.CompletedAfter && request.LagMs > 0
+            ? null
+            : candidates.FirstOrDefault();
+    }
+}

@@ -1,0 +1,57 @@
+using System.Text.Json;
+
+namespace Coordination.Workers;
+
+/// <summary>What <see cref="StepScheduler"/> needs from the attempt around it.</summary>
+internal sealed record SchedulerSettings
+{
+    public required ReplaySettings Replay { get; init; }
+    public required Suspension Suspension { get; init; }
+    public required StepCommand Command { get; init; }
+    public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }
+    public required TimeProvider Time { get; init; }
+
+    /// <summary>The database clock.</summary>
+    public required Func<DateTimeOffset> Now { get; init; }
+
+    /// <summary>When the scheduler stops waiting for a replay, so that the step is held before its attempt times out.</summary>
+    public required DateTimeOffset? PatienceEndsAt { get; init; }
+    public required CancellationToken Stop { get; init; }
+
+    /// <summary>Whether an export is replayed. Nothing is held then, because the recording itself reports the difference.</summary>
+    public required bool IsOffline { get; init; }
+
+    /// <summary>Whether the agent has neither handled the failure nor declared what is missing.</summary>
+    public required Func<EffectFailure, bool> IsUndeclared { get; init; }
+
+    /// <summary>Returns the recorded arguments of an effect, if the journal has them.</summary>
+    public required Func<Request, byte[]?> ArgumentsOf { get; init; }
+
+    /// <summary>Whether a request for a message has taken one.</summary>
+    public required Func<Request, bool> HasMessage { get; init; }
+}
+
+/// <summary>The times of strict replay. They decide when a step is suspended or held, and never whether it may act.</summary>
+internal sealed record ReplaySettings
+{
+    /// <summary>How long a replay may be quiet without making the next recorded request, in addition to twice that request's recorded lag.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns how long a waiting step must be quiet before it is suspended, given the length of the history with which it resumed.</summary>
+    public Func<int, TimeSpan> QuietTime { get; init; } = _ => QuietTimes.Shortest;
+
+    /// <summary>Hears that a suspended execution made a call after this much quiet, at this length of its history. Returns whether the step resumes at once.</summary>
+    public Func<int, TimeSpan, bool> LateCall { get; init; } = (_, _) => false;
+
+    /// <summary>Whether the run retries the step after this error.</summary>
+    public Func<Exception, bool> IsTransient { get; init; } = _ => false;
+
+    /// <summary>When the host sent the command, which is the time of the answer that it brings.</summary>
+    public DateTimeOffset? SentAt { get; init; }
+
+    /// <summary>Set in a test: advances the clock instead of suspending the step.</summary>
+    public Action<DateTimeOffset>? SkipTo { get; init; }
+
+    /// <summary>Set in a test: when the next message of a name arrives, at the latest by the given time.</summary>
+    public Func<string, DateTimeOffset, DateTimeOffset>? ArrivalOf { get; init; }
+}

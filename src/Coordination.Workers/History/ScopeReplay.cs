@@ -1,0 +1,244 @@
+namespace Coordination.Workers;
+
+/// <summary>
+/// The replay of one scope: which recorded completion is next, and whether the code may start anything new. New entries are stored only once the replay is over,
+/// so a held execution leaves no trace. The scheduler's lock guards it.
+/// </summary>
+internal sealed class ScopeReplay
+{
+    private readonly StepScheduler step;
+    private readonly Queue<RequestState> ordered;
+    private readonly HashSet<RequestState> undelivered;
+
+    /// <summary>The requests that the code must make again before the replay is over.</summary>
+    private readonly HashSet<RequestState> expected;
+
+    /// <summary>The calls whose recorded completions are in <see cref="ordered"/>, and the others that have one.</summary>
+    private readonly Dictionary<RequestState, PendingCall> inOrder = [];
+    private readonly PriorityQueue<PendingCall, int> outOfOrder = new();
+    private readonly List<HistoryEntry> staged = [];
+
+    public ScopeReplay(StepScheduler step, string? scope)
+    {
+        this.step = step;
+        Matcher = new RequestMatcher(step.History.InScope(scope))
+        {
+            KeepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers),
+            IgnoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject),
+        };
+        ordered = new(
+            Matcher.Recorded.Where(state => state is { Completion: not null, IsUnordered: false }).OrderBy(state => state.Position)
+        );
+        undelivered = [.. ordered];
+        expected = [.. Matcher.Recorded.Where(IsExpected)];
+        IsOver = Matcher.Recorded.Count == 0;
+    }
+
+    public RequestMatcher Matcher { get; }
+
+    /// <summary>Whether the history is used up, so that live calls may start.</summary>
+    public bool IsOver { get; private set; }
+
+    /// <summary>How long the unrecorded work took that the replay may be repeating.</summary>
+    public TimeSpan Lag =>
+        TimeSpan.FromMilliseconds(
+            Matcher
+                .Unmatched.Where(state => !state.IsExcused)
+                .Select(state => state.Request.LagMs)
+                .Append(Head?.Completion?.CancelledAfterMs ?? 0)
+                .Max()
+        );
+
+    private RequestState? Head
+    {
+        get
+        {
+            while (ordered.TryPeek(out var head) && !undelivered.Contains(head))
+            {
+                ordered.Dequeue();
+            }
+
+            return ordered.TryPeek(out var next) ? next : null;
+        }
+    }
+
+    public RequestState? Match(Request request)
+    {
+        var found = Matcher.Match(request);
+        expected.Remove(found!);
+        return found;
+    }
+
+    /// <inheritdoc cref="RequestMatcher.Skip"/>
+    public List<RequestState> Skip(RequestState read, RequestState checkpoint)
+    {
+        var skipped = Matcher.Skip(read, checkpoint);
+        expected.ExceptWith(skipped);
+        undelivered.ExceptWith(skipped);
+        if (checkpoint.Completion is null)
+        {
+            // The worker died before it stored the completion. Without one, the next requests would look like those of a parallel flow.
+            Append(new Completion(checkpoint.Number));
+        }
+
+        return skipped;
+    }
+
+    public void Append(HistoryEntry entry)
+    {
+        step.History.Apply(entry);
+        (IsOver ? step.Unstored : staged).Add(entry);
+    }
+
+    public void Amend(AmendmentKind kind, IEnumerable<RequestState> requests)
+    {
+        if (requests.Select(state => state.Number).ToArray() is { Length: > 0 } numbers)
+        {
+            Append(new Amendment(kind, numbers));
+        }
+    }
+
+    /// <summary>Queues a call that has a recorded completion.</summary>
+    public void Add(PendingCall call)
+    {
+        if (undelivered.Contains(call.Entry))
+        {
+            inOrder[call.Entry] = call;
+        }
+        else
+        {
+            outOfOrder.Enqueue(call, call.Entry.Position);
+        }
+    }
+
+    /// <summary>Returns the call whose recorded completion is next, or null if the code has not requested it yet.</summary>
+    public PendingCall? Next()
+    {
+        var head = Head;
+        if (outOfOrder.TryPeek(out var other, out var position) && (head is null || (position < head.Position && !other.Entry.IsUnordered)))
+        {
+            return outOfOrder.Dequeue();
+        }
+
+        // The code may check its token after a cancellation, so the token fires first, as it did before.
+        if (
+            head is null
+            || !inOrder.TryGetValue(head, out var call)
+            || (call.Recorded!.CancelledAfterMs is not null && !call.CallerToken.IsCancellationRequested)
+        )
+        {
+            return null;
+        }
+
+        undelivered.Remove(head);
+        inOrder.Remove(head);
+        return call;
+    }
+
+    /// <summary>Ends the replay if the history is used up.</summary>
+    public bool TryEnd()
+    {
+        if (!IsOver && undelivered.Count == 0 && expected.Count == 0)
+        {
+            IsOver = true;
+            step.Unstored.AddRange(staged);
+            staged.Clear();
+        }
+
+        return IsOver;
+    }
+
+    /// <summary>Forgets the new requests of a replay that ends unfinished.</summary>
+    public void Abandon()
+    {
+        if (staged.Count > 0)
+        {
+            step.History.Apply(new Amendment(AmendmentKind.Withdrawn, [.. staged.OfType<Request>().Select(request => request.Number)]));
+            staged.Clear();
+        }
+    }
+
+    /// <summary>
+    /// Handles a replay that does not make the next recorded request. First, later completions may overtake that one's. If the replay stalls again, it may go on
+    /// only if nothing outside the step depends on the requests that it has left out.
+    /// </summary>
+    /// <param name="ending">What the agent did, if it makes no new request.</param>
+    /// <returns>Why the step is held; null if it goes on.</returns>
+    public Nondeterminism? Stalled(string ending)
+    {
+        if (undelivered.Count > 0)
+        {
+            Amend(AmendmentKind.Unordered, undelivered);
+            outOfOrder.EnqueueRange(inOrder.Values.Select(call => (call, call.Entry.Position)));
+            undelivered.Clear();
+            inOrder.Clear();
+            return null;
+        }
+
+        var (missing, added) = (Matcher.Unmatched.Where(state => !state.IsExcused).ToList(), staged.OfType<Request>().ToList());
+        var newActs = added.Where(request => request.IsAct).Select(request => request.Name).ToHashSet(StringComparer.Ordinal);
+        var lastTimer = missing.FindLast(state => state.Request.Kind is RequestKind.Sleep or RequestKind.Message)?.Number ?? 0;
+        if (!step.Settings.IsOffline && missing.FindAll(state => IsRequired(state, newActs, lastTimer)) is [_, ..] required)
+        {
+            var first = missing.Find(state => state.Completion is not null || expected.Contains(state))!.Request;
+            var actual = added.Find(request => request.Kind == first.Kind) ?? added.LastOrDefault();
+            var difference = Nondeterminism.Of(
+                first,
+                actual,
+                ending,
+                required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
+            );
+            if (!Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject))
+            {
+                return difference;
+            }
+        }
+
+        Amend(AmendmentKind.Excused, missing);
+        Amend(
+            AmendmentKind.Withdrawn,
+            missing.Where(state => state.Request.Kind is RequestKind.Question or RequestKind.RecordRead or RequestKind.RecordChange)
+        );
+        expected.Clear();
+        return null;
+    }
+
+    /// <summary>A wait that follows an unrecorded await is expected too, because its event may precede that of a wait which is requested sooner.</summary>
+    private bool IsExpected(RequestState state) =>
+        !state.IsExcused
+        && (
+            state.Request is { IsAct: true } or { Kind: RequestKind.RecordChange } or { IsWait: true, LagMs: > 0 }
+            || step.Settings.HasMessage(state.Request)
+            || IsAnswered(state)
+        );
+
+    private bool IsRequired(RequestState state, HashSet<string> newActs, int lastTimer) =>
+        state.Request switch
+        {
+            // A changed question is asked again, but only once: a text that changes in every replay would be asked forever.
+            { Kind: RequestKind.Question, Name: var id } => IsAnswered(state)
+                && step.History.Named(RequestKind.Question, id).Any(other => other.IsWithdrawn && IsAnswered(other)),
+            // A fresh result would restart the timers after it, and a prompt that changes in every replay would be paid for without end.
+            { Kind: RequestKind.Read or RequestKind.Model } request => state is { Completion: not null, FollowsRetry: false }
+                && (
+                    state.Number < lastTimer
+                    || (
+                        request.Kind == RequestKind.Model
+                        && step.History.Excused.Exists(other => other is { Request.Kind: RequestKind.Model, Completion: not null })
+                    )
+                ),
+            { Kind: RequestKind.RecordChange } => IsBuiltOn(state),
+            // Clean-up after a failure does not recur when the failed call is retried.
+            { IsAct: true, Name: var name } => !state.FollowsRetry || newActs.Contains(name),
+            var request => step.Settings.HasMessage(request) && !state.FollowsRetry,
+        };
+
+    private bool IsAnswered(RequestState state) =>
+        state.Request is { Kind: RequestKind.Question, Key: { } id } && step.Settings.Answers.ContainsKey(id);
+
+    /// <summary>Whether a request that stays in the history has read the changed record.</summary>
+    private bool IsBuiltOn(RequestState change) =>
+        step
+            .History.Named(RequestKind.RecordRead, change.Request.Name)
+            .Any(read => read.Number > change.Number && !read.IsWithdrawn && !Matcher.IsUnmatched(read));
+}

@@ -1,0 +1,317 @@
+namespace Coordination.Workers;
+
+// Starting calls, and delivering their results one at a time.
+internal sealed partial class ScopeScheduler
+{
+    /// <summary>Code that has blocked for this long is assumed to wait for a result, as with <c>Task.Result</c>.</summary>
+    private static readonly TimeSpan BlockedAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The live calls that have ended. Events that happened during a suspension are ordered by their stored times.</summary>
+    private readonly PriorityQueue<PendingCall, (DateTimeOffset, int)> ready = new();
+
+    /// <summary>The call that is delivered next, while it loads its recorded result or takes its message.</summary>
+    private PendingCall? turn;
+
+    /// <summary>The number of waits that are still finding out whether their event has happened.</summary>
+    private int checking;
+    private long activeAt;
+    private bool isWoken;
+    private bool isPolling;
+
+    /// <summary>When a thread last left the scope's code, on the execution's clock.</summary>
+    public TimeSpan ActiveAt => TimeSpan.FromTicks(Volatile.Read(ref activeAt));
+
+    /// <summary>Whether the scope's code is executing, as opposed to awaiting or blocking on something.</summary>
+    public bool IsBusy => Threads.AreRunning && !(Step.Elapsed - ActiveAt > BlockedAfter && Threads.AreBlocked);
+
+    /// <summary>Has a pool thread check what can happen next.</summary>
+    public void Wake()
+    {
+        if (!Interlocked.Exchange(ref isWoken, true))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static scope => scope.Advance(), this, preferLocal: false);
+        }
+    }
+
+    /// <summary>Marks the call as waiting until the token fires. The task completes when the step is suspended.</summary>
+    public async Task WaitAsync(PendingCall call, Wait wait, TimeSpan inPlace, CancellationToken cancellationToken)
+    {
+        var waiting = new PendingWait(wait, Step.Elapsed + inPlace);
+        lock (Step.Gate)
+        {
+            call.Waiting = waiting;
+            SetState(call, CallState.Waiting);
+        }
+
+        Wake();
+        try
+        {
+            await waiting.Released.Task.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            lock (Step.Gate)
+            {
+                if (call.State == CallState.Waiting && ReferenceEquals(call.Waiting, waiting))
+                {
+                    SetState(call, CallState.Running);
+                }
+            }
+        }
+    }
+
+    /// <summary>Completes when the call's event is the next that the agent sees. A wait that loses a race is cancelled before that, and so takes no message.</summary>
+    public Task TurnAsync(PendingCall call, DateTimeOffset at)
+    {
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (Step.Gate)
+        {
+            (call.Turn, call.At) = (granted, at);
+            Ended(call);
+        }
+
+        return granted.Task;
+    }
+
+    /// <summary>Gives up the turn of a call that does not end yet, for example because another call has taken its message.</summary>
+    public void YieldTurn(PendingCall call)
+    {
+        lock (Step.Gate)
+        {
+            (turn, call.At) = (null, null);
+        }
+
+        Wake();
+    }
+
+    /// <summary>Whether the wait is inside a call that a suspension would leave in doubt. Only a question may suspend such a call.</summary>
+    public bool KeepsInMemory(Wait wait) => effect is { MustFinish: true } && wait is { IsAwaited: true } and not Wait.Answer;
+
+    /// <summary>Lets a waiting call go on, or ends it with an error. The caller holds the lock.</summary>
+    public void Release(PendingCall call, Exception? error = null)
+    {
+        SetState(call, CallState.Running);
+        _ = error is null ? call.Waiting!.Released.TrySetResult() : call.Waiting!.Released.TrySetException(error);
+    }
+
+    private void Advance()
+    {
+        Volatile.Write(ref isWoken, false);
+        Action? next;
+        lock (Step.Gate)
+        {
+            if ((next = Next()) is null)
+            {
+                Step.Idle.Check();
+                return;
+            }
+
+            Volatile.Write(ref activeAt, Step.Elapsed.Ticks);
+            Threads.Enter();
+        }
+
+        next();
+        Threads.Leave();
+    }
+
+    private Action? Next()
+    {
+        if (open.Count == 0 && !hasReturned)
+        {
+            return null;
+        }
+
+        if (IsBusy)
+        {
+            return Poll();
+        }
+
+        if (IsUnwinding || Settings.Suspension.IsRaised)
+        {
+            ReleaseWaits();
+        }
+
+        return IsUnwinding ? Unwind()
+            : turn is not null ? (turn.State == CallState.Ready ? Deliver(turn) : null)
+            : Replay.Next() is { } recorded ? StartAll([turn = recorded])
+            : !Replay.TryEnd() ? AwaitReplay()
+            : NextLive();
+    }
+
+    private Action? NextLive()
+    {
+        if (unstarted.Count > 0)
+        {
+            PendingCall[] calls = [.. unstarted];
+            unstarted.Clear();
+            return StartAll(calls);
+        }
+
+        if (hasReturned)
+        {
+            isClosed = true;
+            return Wake;
+        }
+
+        if (checking > 0 || !ready.TryDequeue(out var call, out _))
+        {
+            return null;
+        }
+
+        if (call.Turn is not { } granted)
+        {
+            return Deliver(call);
+        }
+
+        (turn, call.Turn) = (call, null);
+        SetState(call, CallState.Running);
+        return granted.SetResult;
+    }
+
+    /// <summary>Gives unrecorded work, such as a delay or an HTTP request, time to reach the next recorded request.</summary>
+    private Action? AwaitReplay()
+    {
+        var excess = Step.Elapsed - ActiveAt - Settings.Replay.Patience;
+        if ((excess < TimeSpan.Zero || excess < Replay.Lag * 2) && !(Settings.Now() > Settings.PatienceEndsAt))
+        {
+            return Poll();
+        }
+
+        var ending =
+            !hasReturned ? "waits for another result"
+            : thrown is null ? "returns"
+            : $"throws {thrown.GetType().Name}";
+        if (Replay.Stalled(ending) is { } difference)
+        {
+            Hold(difference);
+        }
+
+        Wake();
+        return null;
+    }
+
+    private Action? Poll()
+    {
+        if (!Interlocked.Exchange(ref isPolling, true))
+        {
+            _ = PollAsync();
+        }
+
+        return null;
+
+        async Task PollAsync()
+        {
+            await Task.Delay(PollInterval, Settings.Time, CancellationToken.None);
+            Volatile.Write(ref isPolling, false);
+            Wake();
+        }
+    }
+
+    private Action StartAll(PendingCall[] calls)
+    {
+        Array.ForEach(calls, call => SetState(call, CallState.Running));
+        return () => Array.ForEach(calls, Start);
+    }
+
+    private void Start(PendingCall call)
+    {
+        if (call.Context is { } context)
+        {
+            ExecutionContext.Run(context, _ => _ = RunAsync(), null);
+        }
+        else
+        {
+            _ = RunAsync();
+        }
+
+        async Task RunAsync()
+        {
+            await CallerContext.Leave();
+            Flow.Current = new Flow(this) { Call = call, After = call.Request.Number };
+            try
+            {
+                await call.RunAsync();
+            }
+            catch (Exception error)
+            {
+                call.Error = error;
+            }
+
+            lock (Step.Gate)
+            {
+                Ended(call);
+            }
+        }
+    }
+
+    private void Ended(PendingCall call)
+    {
+        SetState(call, CallState.Ready);
+        if (turn != call)
+        {
+            ready.Enqueue(call, (call.At ?? Settings.Now(), call.Request.Number));
+        }
+
+        Wake();
+    }
+
+    private void SetState(PendingCall call, CallState state)
+    {
+        if (call.Request.IsWait)
+        {
+            checking += (state == CallState.Running ? 1 : 0) - (call.State == CallState.Running ? 1 : 0);
+        }
+
+        call.State = state;
+    }
+
+    private Action Deliver(PendingCall call)
+    {
+        turn = null;
+        if (call is { Recorded.Threw: false, Error: PermanentFailure unreadable } && !Settings.IsOffline)
+        {
+            Hold(Nondeterminism.Unreadable(call.Request, unreadable.Message));
+            return Wake;
+        }
+
+        if (call.Recorded is null || call.Entry.IsUnordered)
+        {
+            Replay.Append(call.Recorded ?? CompletionOf(call));
+        }
+
+        if (call.Error is not null)
+        {
+            failed[call.Request.Number] = call;
+        }
+
+        deliveredAt[call.Request.Number] = Step.Elapsed;
+        open.Remove(call);
+        return () => RunInline(call, call.Deliver);
+    }
+
+    private Completion CompletionOf(PendingCall call) =>
+        new(call.Request.Number)
+        {
+            Value = call.Value,
+            Threw = call.Error is not null,
+            Failure = call.Error is EffectFailure failure ? RecordedFailure.Of(failure) : null,
+            CancelledAfterMs = call is { Error: OperationCanceledException, CallerToken.IsCancellationRequested: true }
+                ? (int)(Step.Elapsed - startedAt).TotalMilliseconds
+                : null,
+        };
+
+    private void RunInline(PendingCall? cause, Action code)
+    {
+        var before = inline;
+        inline = (this, cause);
+        try
+        {
+            code();
+        }
+        finally
+        {
+            inline = before;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+namespace Coordination.Workers;
+
+/// <summary>The threads that are executing the code of one scope. The scheduler delivers a result only while there are none.</summary>
+internal sealed class ScopeThreads(Action becameIdle)
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<Thread, int> depths = [];
+
+    /// <summary>The threads that wait in <see cref="Block"/>, and so do not count.</summary>
+    private readonly HashSet<Thread> parked = [];
+
+    public bool AreRunning => Any(_ => true);
+
+    /// <summary>Whether all of them wait, for example in <c>Task.Result</c>.</summary>
+    public bool AreBlocked => !Any(thread => !thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+
+    public void Enter()
+    {
+        lock (gate)
+        {
+            depths[Thread.CurrentThread] = depths.GetValueOrDefault(Thread.CurrentThread) + 1;
+        }
+    }
+
+    public void Leave()
+    {
+        lock (gate)
+        {
+            if (--depths[Thread.CurrentThread] > 0)
+            {
+                return;
+            }
+
+            depths.Remove(Thread.CurrentThread);
+        }
+
+        becameIdle();
+    }
+
+    /// <summary>Waits for a call synchronously. The thread counts again from the moment of the call's delivery.</summary>
+    public T Block<T>(Task<T> call)
+    {
+        var thread = Thread.CurrentThread;
+        var resumed = call.ContinueWith(
+            _ => SetParked(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
+        SetParked();
+        becameIdle();
+        resumed.Wait();
+        return call.GetAwaiter().GetResult();
+
+        void SetParked()
+        {
+            lock (gate)
+            {
+                _ = call.IsCompleted ? parked.Remove(thread) : parked.Add(thread);
+            }
+        }
+    }
+
+    private bool Any(Func<Thread, bool> condition)
+    {
+        lock (gate)
+        {
+            return depths.Keys.Any(thread => !parked.Contains(thread) && condition(thread));
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace Coordination.Workers;
+
+/// <summary>
+/// What a flow skips because <c>Kept</c> has returned a checkpoint. The code between <c>Kept</c> and the skipped part still runs, and must get its old values,
+/// whereas the next turn of a loop must get new ones. The flow shows that it has left that code by making a request that is recorded after the checkpoint.
+/// </summary>
+/// <param name="checkpoint">The checkpoint.</param>
+/// <param name="places">The requests that the flow's next one can follow.</param>
+/// <param name="firstTurn">The requests from <c>Kept</c> to the first checkpoint.</param>
+/// <param name="following">The flow's recorded requests after the checkpoint.</param>
+internal sealed class SkippedCode(Request checkpoint, HashSet<int> places, List<RequestState> firstTurn, List<RequestState> following)
+{
+    /// <summary>The first old value that the flow has got, on the assumption that it had not reached the skipped part yet.</summary>
+    private Request? assumed;
+
+    public Request Checkpoint => checkpoint;
+    public IEnumerable<int> Places => places;
+    public IEnumerable<RequestState> FirstTurn => firstTurn;
+    public bool HasLeft { get; private set; }
+
+    /// <summary>Returns the skipped request that the flow repeats, or null if it has left the code before the skipped part.</summary>
+    /// <param name="request">The flow's request.</param>
+    /// <param name="recorded">An equal request that is recorded after the checkpoint.</param>
+    public RequestState? Repeated(Request request, RequestState? recorded)
+    {
+        if (HasLeft || Equal(request) is not { } old)
+        {
+            return null;
+        }
+
+        // After an unrecorded await, parallel flows arrive in any order, so the order of requests proves nothing.
+        var isInOrder = request.LagMs == 0;
+        if (recorded is null ? !isInOrder && !request.IsKeyed : !isInOrder || old != firstTurn[0] || recorded == following.FirstOrDefault())
+        {
+            return null;
+        }
+
+        firstTurn.Remove(old);
+        assumed ??= request.IsKeyed ? null : old.Request;
+        return old;
+    }
+
+    /// <summary>Notes a request that repeats no skipped one. Returns the skipped request about which the history cannot tell, if there is one.</summary>
+    public Request? Leave(Request request, RequestState? recorded, HashSet<RequestState> unmatched)
+    {
+        var wasInside = !HasLeft;
+        HasLeft = true;
+        if (recorded is not null)
+        {
+            return null;
+        }
+
+        // One value more than the history has means that an earlier request has taken this one's.
+        var isSurplus =
+            request is { IsNameless: true, LagMs: 0 }
+            && following.Exists(unmatched.Contains)
+            && following[0].Request.Identity == request.Identity;
+        return (wasInside ? assumed : null) ?? (wasInside || isSurplus ? Equal(request)?.Request : null);
+    }
+
+    private RequestState? Equal(Request request) =>
+        request.Kind == RequestKind.Branch
+            ? null
+            : firstTurn.Find(state =>
+                state.Request.Identity == request.Identity
+                && places.Contains(state.Request.After)
+                && (!request.IsNameless || state.Request.After == request.After)
+            );
+}

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+
+namespace Coordination.Workers;
+
+/// <summary>A request, and what later entries of the history say about it.</summary>
+internal sealed class RequestState(Request request, ImmutableHashSet<int> checkpointReads)
+{
+    public Request Request => request;
+    public int Number => request.Number;
+
+    /// <summary>The calls of <c>Kept</c> that precede the request in its flow.</summary>
+    public ImmutableHashSet<int> CheckpointReads => checkpointReads;
+    public Completion? Completion { get; set; }
+
+    /// <summary>Orders the completions of the step.</summary>
+    public int Position { get; set; }
+
+    /// <summary>The number of the step's last request at the time of the completion.</summary>
+    public int CompletedAfter { get; set; }
+    public bool IsUnordered { get; set; }
+    public bool FollowsRetry { get; set; }
+    public bool IsExcused { get; set; }
+    public bool IsWithdrawn { get; set; }
+}
+
+/// <summary>Folds the entries of a step's history into the state of each request. Pure, and not thread safe.</summary>
+internal sealed class StepHistory
+{
+    private readonly Dictionary<int, RequestState> requests = [];
+    private readonly Dictionary<string, List<RequestState>> byScope = new(StringComparer.Ordinal);
+    private readonly Dictionary<(RequestKind, string), List<RequestState>> byName = [];
+    private readonly Dictionary<string, RequestState> byKey = new(StringComparer.Ordinal);
+
+    /// <summary>The number of entries.</summary>
+    public int Length { get; private set; }
+    public int LastNumber { get; private set; }
+
+    /// <summary>The last request that may have changed the outside world.</summary>
+    public Request? LastAct { get; private set; }
+
+    /// <summary>The number of the step's last request at the time of the last act or finished wait, after which a read may have another result.</summary>
+    public int LastEvent { get; private set; }
+
+    public List<RequestState> Excused { get; } = [];
+
+    public RequestState? Find(int number) => requests.GetValueOrDefault(number);
+
+    /// <summary>Returns the first request to which the key was allocated.</summary>
+    public RequestState? Find(string key) => byKey.GetValueOrDefault(key);
+
+    public IReadOnlyList<RequestState> InScope(string? scope) => byScope.GetValueOrDefault(scope ?? "") ?? [];
+
+    public IReadOnlyList<RequestState> Named(RequestKind kind, string name) => byName.GetValueOrDefault((kind, name)) ?? [];
+
+    public void Apply(HistoryEntry entry)
+    {
+        Length++;
+        switch (entry)
+        {
+            case Request request:
+                Add(request);
+                break;
+            case Completion completion when Find(completion.Request) is { } state:
+                (state.Completion, state.Position, state.CompletedAfter, state.IsUnordered) = (completion, Length, LastNumber, false);
+                LastEvent = state.Request.IsWait ? LastNumber : LastEvent;
+                break;
+            case Amendment amendment:
+                foreach (var state in amendment.Requests.Select(Find).OfType<RequestState>())
+                {
+                    Amend(state, amendment.Kind);
+                }
+
+                break;
+        }
+    }
+
+    private void Amend(RequestState state, AmendmentKind kind)
+    {
+        Excused.AddRange(kind == AmendmentKind.Excused ? [state] : []);
+        state.Completion = kind == AmendmentKind.Retry ? null : state.Completion;
+        state.FollowsRetry |= kind == AmendmentKind.FollowsRetry;
+        state.IsUnordered |= kind == AmendmentKind.Unordered;
+        state.IsExcused |= kind == AmendmentKind.Excused;
+        state.IsWithdrawn |= kind == AmendmentKind.Withdrawn;
+    }
+
+    private void Add(Request request)
+    {
+        var reads = Find(request.After)?.CheckpointReads ?? [];
+        var state = new RequestState(request, request.Kind == RequestKind.CheckpointRead ? reads.Add(request.Number) : reads);
+        requests[request.Number] = state;
+        LastNumber = Math.Max(LastNumber, request.Number);
+        byScope.GetOrAdd(request.Scope ?? "").Add(state);
+        byName.GetOrAdd((request.Kind, request.Name)).Add(state);
+        // A second request of one key makes no call.
+        if ((request.Key is not { } key || byKey.TryAdd(key, state)) && request.IsAct)
+        {
+            (LastAct, LastEvent) = (request, LastNumber);
+        }
+    }
+}
+
+internal static class DictionaryExtensions
+{
+    public static TValue GetOrAdd<TKey, TValue>(this Dictionary<TKey, TValue> values, TKey key)
+        where TKey : notnull
+        where TValue : new() => values.TryGetValue(key, out var value) ? value : values[key] = new TValue();
+}

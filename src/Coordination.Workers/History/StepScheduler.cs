@@ -1,0 +1,170 @@
+namespace Coordination.Workers;
+
+/// <summary>One execution of a step under strict replay (decision 32). It holds the history, and passes each call to the scheduler of the caller's scope.</summary>
+internal sealed class StepScheduler
+{
+    private readonly long startedAt;
+    private readonly Dictionary<PendingCall, ScopeScheduler> bodies = [];
+
+    /// <summary>The text that calls published in earlier executions, by key, until this one reaches the call.</summary>
+    private readonly Dictionary<string, List<CallText>> earlierText = new(StringComparer.Ordinal);
+
+    public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
+    {
+        (Settings, startedAt) = (settings, settings.Time.GetTimestamp());
+        foreach (var entry in recorded)
+        {
+            History.Apply(entry);
+            if (entry is CallText text)
+            {
+                earlierText.GetOrAdd(text.Key).Add(text);
+            }
+        }
+
+        Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Length) };
+        Root = new ScopeScheduler(this, caller: null) { Stop = settings.Stop };
+        settings.Suspension.Scheduler = (wait, inPlace, token) => Current.Scope.WaitAsync(Current.Call!, wait, inPlace, token);
+        settings.Suspension.Raised = WakeAll;
+    }
+
+    /// <summary>Guards the history and all schedulers of the execution. The agent's code never runs under it.</summary>
+    public Lock Gate { get; } = new();
+    public SchedulerSettings Settings { get; }
+    public StepHistory History { get; } = new();
+
+    /// <summary>The entries that the next commit must store, in order.</summary>
+    public List<HistoryEntry> Unstored { get; } = [];
+    public IdleWatch Idle { get; }
+    public ScopeScheduler Root { get; }
+    public IEnumerable<ScopeScheduler> Scopes => bodies.Values.Prepend(Root);
+
+    /// <summary>The execution's clock.</summary>
+    public TimeSpan Elapsed => Settings.Time.GetElapsedTime(startedAt);
+
+    /// <summary>Takes the published text and its name.</summary>
+    public Action<string, string>? Feed { get; set; }
+
+    /// <summary>The calling flow. A test calls the agent itself, so its flow begins with the first call.</summary>
+    public Flow Current => Flow.Current is { } flow && flow.Scope.Step == this ? flow : new Flow(Root);
+
+    /// <summary>The recorded completion of the request that the calling flow has just made.</summary>
+    public Completion? LastCompletion
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return History.Find(Current.After)?.Completion;
+            }
+        }
+    }
+
+    public ScopeScheduler? BodyOf(PendingCall call) => bodies.GetValueOrDefault(call);
+
+    /// <summary>Returns the keys of the effects that a replay has gone on without; if so asked, only those that followed a retried failure.</summary>
+    public HashSet<string> ExcusedKeys(bool afterRetry)
+    {
+        lock (Gate)
+        {
+            return
+            [
+                .. History
+                    .Excused.Where(state => state.Request.Kind == RequestKind.Effect && (state.FollowsRetry || !afterRetry))
+                    .Select(state => state.Request.Key!),
+            ];
+        }
+    }
+
+    /// <summary>Appends an entry even if a replay is under way. The caller holds the lock.</summary>
+    public void Append(HistoryEntry entry)
+    {
+        History.Apply(entry);
+        Unstored.Add(entry);
+    }
+
+    /// <inheritdoc cref="ScopeScheduler.Take"/>
+    public RequestState Take(Request request, Func<Request, Request>? allocate = null)
+    {
+        var flow = Current;
+        lock (Gate)
+        {
+            return flow.Scope.Take(flow, request, allocate);
+        }
+    }
+
+    /// <summary>Names the calling flow, and returns what undoes that.</summary>
+    public Action Branch(string name)
+    {
+        var flow = Current;
+        Flow.Current = flow with { After = Take(new Request(RequestKind.Branch, name)).Number, Branch = Digest.Of(flow.Branch + name) };
+        return () => Flow.Current = flow;
+    }
+
+    /// <summary>Executes one try of an effect's call as a scope of its own, which a replay either skips or repeats as a whole.</summary>
+    public async Task<T> InScopeAsync<T>(Func<Task<T>> body, CancellationToken timeout)
+    {
+        // The caller's thread belongs to the enclosing scope, which a blocking call must not hold up.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var (caller, effect) = (Current, EffectScope.Current!);
+        ScopeScheduler scope;
+        lock (Gate)
+        {
+            caller.Call!.HasCalled = true;
+            bodies[caller.Call] = scope = new ScopeScheduler(this, caller) { Stop = effect.IsRepeatable ? caller.Scope.Stop : timeout };
+        }
+
+        try
+        {
+            return await scope.RunAsync(body);
+        }
+        finally
+        {
+            lock (Gate)
+            {
+                bodies.Remove(caller.Call!);
+                if (effect.SuspendedBy is null && scope.Text.OfCall() is { } texts)
+                {
+                    Append(new CallText(effect.Key, texts));
+                }
+            }
+        }
+    }
+
+    /// <summary>Publishes text, and remembers it for every checkpoint and call that may skip the caller.</summary>
+    public void Publish(string text, string name, bool isFromCheckpoint = false)
+    {
+        lock (Gate)
+        {
+            for (var flow = Current; flow is not null; (flow, isFromCheckpoint) = (flow.Scope.Caller, false))
+            {
+                flow.Scope.Text.Add(flow.After, name, text, isFromCheckpoint, isInCall: flow.Scope != Root);
+            }
+        }
+
+        Feed?.Invoke(text, name);
+    }
+
+    /// <summary>Publishes the text of a call that is not made again. Only its last try counts, because a crash can repeat a try that has saved its text.</summary>
+    public void Republish(string key)
+    {
+        lock (Gate)
+        {
+            foreach (var (name, text) in earlierText.Remove(key, out var tries) ? tries[^1].Texts : [])
+            {
+                Publish(text, name);
+            }
+        }
+    }
+
+    private void WakeAll()
+    {
+        _ = Detached.Run(Idle.LimitUnwindingAsync);
+        lock (Gate)
+        {
+            foreach (var scope in Scopes)
+            {
+                scope.Wake();
+            }
+        }
+    }
+}

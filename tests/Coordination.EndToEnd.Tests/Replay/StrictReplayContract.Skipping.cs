@@ -1,0 +1,182 @@
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.EndToEnd.Tests.Replay;
+
+// Code that a replay skips: finished calls, and the turns before a checkpoint.
+public abstract partial class StrictReplayContract
+{
+    [Fact]
+    public async Task One_approval_in_a_checkpoint_loop_covers_one_payment()
+    {
+        var run = await fleet.SubmitAsync(
+            (context, _) =>
+                LoopAsync(
+                    context,
+                    cents => context.AskPerson<bool>("approve", $"Pay {cents}?") ? ActAsync(context, cents) : Task.CompletedTask
+                )
+        );
+
+        await ChatAsync(run, "500");
+        (await AnswerAsync(run, true)).ShouldBe("Pay 500?");
+        await ChatAsync(run, "900000");
+        (await AnswerAsync(run, false)).ShouldBe("Pay 900000?");
+        await ChatAsync(run, "end");
+
+        await fleet.OutputAsync(run);
+        acts.ShouldBe(["500"]);
+    }
+
+    [Fact]
+    public async Task Skipped_turns_and_tools_keep_their_record_changes_and_text_and_new_turns_get_new_ids()
+    {
+        var job = fleet.JobOf(
+            (context, _) =>
+            {
+                var add = AIFunctionFactory.Create(
+                    (string value) =>
+                    {
+                        var record = context.Record<string>("account");
+                        record.Set(record.Value + value);
+                        context.Publish("adding ");
+                        return value;
+                    },
+                    "add"
+                );
+                return LoopAsync(
+                    context,
+                    async message =>
+                    {
+                        await ActAsync(context, $"{context.NewId()}");
+                        context.Publish($"{await ConverseAsync(context, message, add)}; ");
+                        await NextAsync(context);
+                    }
+                );
+            }
+        );
+        var plan = Plan.Named("records").Step("one", "listener", job).Build();
+        var run = await fleet.Runs.SubmitAsync(
+            plan with
+            {
+                Steps = [plan.Steps[0] with { Records = ["account"] }],
+            },
+            cancellationToken: Token
+        );
+
+        await ChatAsync(run, "add 5", "", "add 7", "", "end");
+
+        await fleet.OutputAsync(run);
+        acts.Count.ShouldBe(2);
+        (await fleet.Get<RecordClient>().HistoryAsync("account", cancellationToken: Token))
+            .ShouldHaveSingleItem()
+            .As<string>()
+            .ShouldBe("57");
+        var feed = await fleet.Runs.WatchAsync(run, after: null, Token).ToListAsync(Token);
+        feed.ShouldNotContain(item => item.Kind == FeedEventKind.Replaced);
+        string.Concat(feed.Where(item => item.Kind == FeedEventKind.Text).Select(item => item.Text)).ShouldBe("adding 5; adding 7; ");
+    }
+
+    [Fact]
+    public async Task An_id_between_Kept_and_its_loop_keeps_its_value()
+    {
+        var run = await fleet.SubmitAsync(
+            async (context, _) =>
+            {
+                var turn = context.Kept("turn", 0);
+                var session = context.NewId();
+                for (; turn < 3; await context.KeepAsync("turn", ++turn))
+                    await ActAsync(context, $"{await NextAsync(context)} {session} {context.NewId()}");
+                return "";
+            }
+        );
+
+        await ChatAsync(run, "a", "b", "c");
+
+        await fleet.OutputAsync(run);
+        acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(1);
+        acts.DistinctBy(act => act.Split(' ')[2]).Count().ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task An_id_that_may_be_old_or_new_after_a_checkpoint_holds_the_step()
+    {
+        var run = await fleet.SubmitAsync(
+            async (context, _) =>
+            {
+                for (var turn = context.Kept("turn", 0); turn < 2; turn++)
+                {
+                    await ActAsync(context, $"{turn} {context.NewId()}");
+                    await context.KeepAsync("turn", turn + 1);
+                    await NextAsync(context);
+                }
+                return "";
+            }
+        );
+
+        await ChatAsync(run, "a");
+        (await AnswerAsync(run, "continue")).ShouldContain("Call Kept directly before the code that it skips");
+
+        await fleet.OutputAsync(run);
+        acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_submission_and_a_ballot_keep_their_ids()
+    {
+        var mail = fleet.PlanOf((_, _) => Task.FromResult(""));
+        var request = new BallotRequest
+        {
+            Policy = "any",
+            Question = "Pay?",
+            Options = [new() { Name = "yes" }, new() { Name = "no" }],
+        };
+        var run = await fleet.SubmitAsync(
+            async (context, token) =>
+            {
+                Log(
+                    $"{await fleet.Runs.SubmitAsync(mail, cancellationToken: token)} {await fleet.Get<BallotClient>().OpenAsync(request, token)}"
+                );
+                return await NextAsync(context) + await NextAsync(context);
+            }
+        );
+
+        await ChatAsync(run, "a", "b");
+
+        await fleet.OutputAsync(run);
+        acts.Count.ShouldBeGreaterThanOrEqualTo(3);
+        await fleet.OutputAsync(Guid.Parse(acts.Distinct().ShouldHaveSingleItem().Split(' ')[0]));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_does_not_skip_a_call_that_has_not_ended()
+    {
+        var run = await fleet.SubmitAsync(
+            async (context, _) =>
+            {
+                var next = NextAsync(context);
+                var text = context.Kept("text", "");
+                for (; text.Length < 4; await context.KeepAsync("text", text))
+                    (text, next) = (text + await next, NextAsync(context));
+                return text;
+            }
+        );
+
+        await ChatAsync(run, "0", "1", "2", "3");
+
+        (await fleet.OutputAsync(run)).ShouldBe("0123");
+    }
+
+    private static async Task<string> LoopAsync(AgentContext context, Func<string, Task> reply)
+    {
+        for (
+            var turn = context.Kept("turn", 0);
+            await context.ReceiveAsync<string>("chat", $"turn-{turn}", Long) is { Payload: not "end" } message;
+
+        )
+        {
+            await reply(message.Payload);
+            await context.KeepAsync("turn", ++turn);
+        }
+        return "";
+    }
+}

@@ -1,0 +1,106 @@
+namespace Coordination.Models.Tests.Replay;
+
+internal enum Op
+{
+    Read,
+    Model,
+    Stream,
+    Act,
+    Backoff,
+    Fallback,
+    Refusal,
+    NewId,
+    Now,
+    Random,
+    Budget,
+    Sleep,
+    Receive,
+    Check,
+    Child,
+    Submit,
+    Ask,
+    AskBlocking,
+    Record,
+    Publish,
+    Timeout,
+    Delay,
+    Yield,
+    Seq,
+    All,
+    Any,
+    If,
+    Inside,
+    Tools,
+    Loop,
+    KeptLoop,
+    Run,
+    ForEach,
+    ParallelTools,
+}
+
+/// <summary>How a program uses awaits that the context does not see.</summary>
+public enum Hops
+{
+    None,
+
+    /// <summary>Outside races, and every branch is named.</summary>
+    Named,
+
+    /// <summary>Inside races too.</summary>
+    InRaces,
+
+    /// <summary>In unnamed branches.</summary>
+    Unnamed,
+}
+
+/// <summary>A random program over the verbs of <see cref="Workers.AgentContext"/>. <c>N</c> chooses names from a small set, so that they collide.</summary>
+internal sealed record Node(Op Op, int N, Node[] Parts)
+{
+    public static Node Draw(Random random, Hops hops, int depth = 3, bool inRace = false)
+    {
+        var mayHop = hops == Hops.InRaces || (hops != Hops.None && !inRace);
+        Op[] ops =
+            depth == 0
+                ?
+                [
+                    .. Range(Op.Read, Op.Timeout),
+                    Op.Act,
+                    Op.NewId,
+                    Op.Sleep,
+                    Op.Read,
+                    .. mayHop ? (Op[])[Op.Delay, Op.Delay, Op.Yield] : [],
+                ]
+                : [.. Range(Op.Seq, mayHop ? Op.ParallelTools : Op.KeptLoop), Op.Seq, Op.All, Op.Any];
+        var op = ops[random.Next(ops.Length)];
+        // Twins take ids in an order that changes with every execution.
+        if (op is Op.Run or Op.ForEach && random.Next(4) == 0)
+            return new Node(op, 0, [.. Enumerable.Repeat(new Node(Op.Delay, 0, []), 5)]);
+        var parts =
+            depth == 0 ? 0
+            : op is Op.Loop or Op.KeptLoop or Op.If or Op.Inside ? 2
+            : random.Next(2, 4);
+        return new Node(
+            op,
+            random.Next(2),
+            [.. Enumerable.Range(0, parts).Select(_ => Draw(random, hops, random.Next(depth), inRace || op == Op.Any))]
+        );
+    }
+
+    /// <summary>Whether a checkpoint can take a branch straight to <c>AskPerson</c>, which then blocks the thread that should start the next branch.</summary>
+    public bool MayBlockSiblings =>
+        Has(fork => fork.Op is Op.All or Op.Any && fork.Has(loop => loop.Op == Op.KeptLoop && loop.Has(leaf => leaf.Op == Op.AskBlocking)));
+
+    public bool Has(Func<Node, bool> condition) => condition(this) || Parts.Any(part => part.Has(condition));
+
+    public override string ToString() => Parts.Length == 0 ? $"{Op}{N}" : $"{Op}({string.Join(' ', Parts.AsEnumerable())})";
+
+    /// <summary>Folds what a flow has seen into one value, on which its next act depends.</summary>
+    public static string Mix(params IEnumerable<string> values) =>
+        Convert.ToHexString(
+            System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Join('|', values))),
+            0,
+            5
+        );
+
+    private static IEnumerable<Op> Range(Op first, Op last) => Enum.GetValues<Op>().Where(op => op >= first && op <= last);
+}

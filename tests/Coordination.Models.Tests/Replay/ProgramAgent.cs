@@ -1,0 +1,268 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+using static Coordination.Models.Tests.Replay.Node;
+
+namespace Coordination.Models.Tests.Replay;
+
+/// <summary>Executes a program as an agent would. The losers of a race go on, and are awaited at the end of the enclosing turn, call or step.</summary>
+internal sealed class ProgramAgent(AgentContext context, World world, bool namesBranches)
+{
+    private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
+    private static readonly EffectTool Wrap = new("wrap", EffectClass.Idempotent) { Scope = ["path", "value"] };
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private readonly AsyncLocal<ConcurrentQueue<Task>> losers = new();
+    private readonly Lock counter = new();
+
+    public async Task<string> RunAsync(Node program, string input)
+    {
+        var value = await JoinAsync(() => EvalAsync(program, "p", input));
+        // Every program replays at least once as a whole.
+        await context.SleepAsync(Hour);
+        return await ActAsync("end", value);
+    }
+
+    private async Task<string> EvalAsync(Node node, string path, string value)
+    {
+        switch (node.Op)
+        {
+            case Op.Act or Op.Backoff:
+                return await ActAsync(path, value, refusesOnce: node.Op == Op.Backoff).ConfigureAwait(false);
+            case Op.Fallback or Op.Refusal:
+                return await FallBackAsync(path, value, isFinal: node.Op == Op.Refusal);
+            case Op.Read or Op.Now or Op.Timeout or Op.Record or Op.Child or Op.Submit or Op.Ask or Op.AskBlocking:
+                return Mix(value, world.Saw(context, path, await ObserveAsync(node, path, value)));
+            case Op.Publish:
+                context.Publish($"{path}{value};");
+                return value;
+            case Op.Sleep:
+                await context.SleepAsync(node.N == 0 ? Hour : TimeSpan.FromMilliseconds(5));
+                return value;
+            case Op.Yield:
+                await Task.Yield();
+                return value;
+            case >= Op.Seq:
+                return await ComposeAsync(node, path, value);
+            default:
+                return await ActAsync(path + "a", Mix(value, world.Saw(context, path, await ObserveAsync(node, path, value))));
+        }
+    }
+
+    private async Task<string> ObserveAsync(Node node, string path, string value)
+    {
+        var (name, act) = ($"n{node.N}", $"{path} {value}");
+        using var provider = new ScriptedModel(world, []);
+        await (node.Op == Op.Delay ? Task.Delay(Random.Shared.Next(40)) : Task.CompletedTask);
+        return node.Op switch
+        {
+            Op.Read => await context.Read(name, new { value }, _ => world.FreshAsync()),
+            Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)])).Text,
+            Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name).ToChatResponseAsync()).Text,
+            Op.NewId or Op.Delay => $"{context.NewId()}",
+            Op.Now => $"{context.Now():O}",
+            Op.Random => $"{context.NextRandom()}",
+            Op.Budget => $"{await context.BudgetLeftAsync()}",
+            Op.Receive => (await context.ReceiveAsync<string>(name, Hour))?.Id ?? "",
+            Op.Check => (await context.TryReceiveAsync<string>(name))?.Id ?? "",
+            Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { value }),
+            Op.Submit => await CurrentStep.OnceAsync(
+                "submission",
+                new { act },
+                id => SubmitAsync(id ?? Guid.NewGuid(), act),
+                CancellationToken.None
+            ),
+            Op.Ask => await context.AskPersonAsync<string>(name, new(act)),
+            Op.AskBlocking => context.AskPerson<string>(name, act),
+            Op.Record => Increment(),
+            _ => await WithinAnHourAsync(name),
+        };
+    }
+
+    private async Task<string> ComposeAsync(Node node, string path, string value)
+    {
+        var indexes = Enumerable.Range(0, node.Parts.Length);
+        switch (node.Op)
+        {
+            case Op.Seq:
+                return await SequenceAsync(node, path, value);
+            case Op.If:
+                return await EvalAsync(node.Parts[Mix(value)[0] % 2], path + "i", value);
+            case Op.Inside:
+                return await context.Effect(Wrap, new { path, value }, (_, _) => JoinAsync(() => SequenceAsync(node, path, value)));
+            case Op.Loop or Op.KeptLoop:
+                return await LoopAsync(node, path, value);
+            case Op.All or Op.Run:
+                return Mix(await Task.WhenAll(indexes.Select(i => node.Op == Op.All ? BranchAsync(i) : Task.Run(() => BranchAsync(i)))));
+            case Op.ForEach:
+                var results = new string[node.Parts.Length];
+                await Parallel.ForEachAsync(
+                    indexes,
+                    new ParallelOptions { MaxDegreeOfParallelism = results.Length },
+                    async (i, _) => results[i] = await BranchAsync(i)
+                );
+                return Mix(results);
+            case Op.Any:
+                Task<string>[] arms = [.. indexes.Select(BranchAsync)];
+                Array.ForEach(arms, losers.Value!.Enqueue);
+                var winner = await Task.WhenAny(arms).ConfigureAwait(false);
+                var result = await winner;
+                return await ActAsync(path + "a", Mix(world.Saw(context, path, $"{Array.IndexOf(arms, winner)}"), result));
+            default:
+                return await CallToolsAsync(node, path, value, BranchAsync);
+        }
+
+        async Task<string> BranchAsync(int index)
+        {
+            using var branch = namesBranches ? context.Branch(path + index) : null;
+            return await EvalAsync(node.Parts[index], path + index, value);
+        }
+    }
+
+    private async Task<string> CallToolsAsync(Node node, string path, string value, Func<int, Task<string>> branch)
+    {
+        string[] names = [.. node.Parts.Select((_, i) => $"t{path}{i}")];
+        using var provider = new ScriptedModel(world, names);
+        using var loop = context.ToolLoop(provider);
+        loop.AllowConcurrentInvocation = node.Op == Op.ParallelTools;
+        var tools = names.Select(
+            (name, i) =>
+                context.Tool(AIFunctionFactory.Create(() => JoinAsync(() => branch(i)), name), new EffectTool(name, EffectClass.Idempotent))
+        );
+        return (await loop.GetResponseAsync(path + value, new ChatOptions { Tools = [.. tools] })).Text;
+    }
+
+    private async Task<string> LoopAsync(Node node, string path, string value)
+    {
+        var state = node.Op == Op.KeptLoop ? context.Kept(path, new Turn(0, value)) : new Turn(0, value);
+        while (state.Number < 3)
+        {
+            state = new Turn(state.Number + 1, await JoinAsync(() => SequenceAsync(node, $"{path}t{state.Number}", state.Value)));
+            await (node.Op == Op.KeptLoop ? context.KeepAsync(path, state) : Task.CompletedTask);
+        }
+
+        return state.Value;
+    }
+
+    private async Task<string> SequenceAsync(Node node, string path, string value)
+    {
+        foreach (var (index, part) in node.Parts.Index())
+            value = await EvalAsync(part, path + index, value);
+        return value;
+    }
+
+    private async Task<string> JoinAsync(Func<Task<string>> body)
+    {
+        var own = losers.Value = new();
+        var value = await body();
+        while (own.TryDequeue(out var loser))
+            await loser;
+        return value;
+    }
+
+    private async Task<string> ActAsync(string path, string value, bool refusesOnce = false)
+    {
+        var receipt = await context.Effect(
+            Pay,
+            new { path, value },
+            (key, _) => refusesOnce && world.Refuses(key) ? throw Busy() : world.ActAsync(key, $"{path} {value}")
+        );
+        return Mix(value, world.Saw(context, path, receipt));
+    }
+
+    /// <summary>The target refuses until the fallback has acted, so a replay that retried the call would pay twice.</summary>
+    private async Task<string> FallBackAsync(string path, string value, bool isFinal)
+    {
+        try
+        {
+            return await context.Effect(
+                Pay with
+                {
+                    Class = EffectClass.Pure,
+                },
+                new { path, value },
+                (key, _) =>
+                    world.HasActed($"{path}f {value}")
+                        ? world.ActAsync(key, $"{path} {value}")
+                        : throw (isFinal ? new PermanentFailure("No.") : Busy())
+            );
+        }
+        catch (EffectFailure failure)
+        {
+            context.Missing(path, failure);
+            return await ActAsync(path + "f", value);
+        }
+    }
+
+    private async Task<string> WithinAnHourAsync(string name)
+    {
+        try
+        {
+            return (await context.WithTimeoutAsync(name, Hour, token => context.ReceiveAsync<string>(name, Hour * 2, token)))
+                .ShouldNotBeNull("the later timeout won")
+                .Id;
+        }
+        catch (TimeoutException)
+        {
+            return "";
+        }
+    }
+
+    private async Task<string> SubmitAsync(Guid id, string act)
+    {
+        await CurrentStep.FlushAsync();
+        return await world.ActAsync($"{id}", act);
+    }
+
+    private string Increment()
+    {
+        lock (counter)
+        {
+            var record = context.Record<int>("count");
+            var count = record.Value + 1;
+            record.Set(count);
+            return $"count {count}";
+        }
+    }
+
+    private static TransientFailure Busy() => new("Busy.") { RetryAfter = TimeSpan.FromMinutes(10) };
+
+    private sealed record Turn(int Number, string Value);
+
+    /// <summary>Calls the given tools and then mixes their results. Without tools it never gives the same answer twice.</summary>
+    private sealed class ScriptedModel(World world, string[] tools) : IChatClient
+    {
+        public async Task<ChatResponse> GetResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
+        {
+            var fresh = await world.FreshAsync();
+            string[] results =
+            [
+                .. messages.SelectMany(message => message.Contents).OfType<FunctionResultContent>().Select(result => $"{result.Result}"),
+            ];
+            return new ChatResponse(
+                tools.Length == 0 ? new ChatMessage(ChatRole.Assistant, world.Answer(fresh))
+                : results.Length > 0 ? new(ChatRole.Assistant, Mix(results))
+                : new(ChatRole.Assistant, [.. tools.Select(tool => new FunctionCallContent(fresh + tool, tool))])
+            );
+        }
+
+        public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            [EnumeratorCancellation] CancellationToken cancellationToken = default
+        )
+        {
+            foreach (var letter in (await GetResponseAsync(messages, options, cancellationToken)).Text)
+                yield return new ChatResponseUpdate(ChatRole.Assistant, $"{letter}");
+        }
+
+        public object? GetService(Type serviceType, object? serviceKey = null) => null;
+
+        public void Dispose() { }
+    }
+}

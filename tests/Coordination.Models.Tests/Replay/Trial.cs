@@ -1,0 +1,144 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Workers;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Coordination.Models.Tests.Replay;
+
+/// <summary>Drives one random program to its end through suspensions and crashes, and compares what the world saw with <see cref="Reference"/>.</summary>
+internal sealed class Trial(int seed, Hops hops)
+{
+    private static readonly WorkerMetrics Metrics = new();
+
+    private readonly Random random = new(seed);
+    private readonly Node program = Node.Draw(new Random(seed), hops);
+    private readonly MemoryJournal journal = new(TimeProvider.System);
+    private readonly World world = new();
+    private readonly QuietTimes quietTimes = new();
+    private readonly Dictionary<string, JsonElement> answers = [];
+    private readonly List<string> sent = [];
+    private readonly List<string> log = [];
+    private bool hasCrashed;
+
+    /// <summary>Whether one execution after the first act has changed code, whose deployment is then rolled back.</summary>
+    public bool Mutates { get; init; }
+
+    public Node Program => program;
+
+    /// <summary>How often the unchanged program was held.</summary>
+    public int Holds { get; private set; }
+
+    /// <summary>Returns whether the program ended, as opposed to staying held.</summary>
+    public async Task<bool> RunAsync()
+    {
+        // A checkpoint hides the change from the code after it, and a retry excuses the calls after it.
+        var mayMutate = Mutates && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
+        for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
+        {
+            epoch.ShouldBeLessThan(400, "the step never ends");
+            var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
+            var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;
+            using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint);
+            var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces);
+            var output = Task.Run(() => execution.ExecuteAsync(() => agent.RunAsync(program, isMutated ? "changed" : "")));
+            await Task.WhenAny(output).WaitAsync(TimeSpan.FromSeconds(60));
+            if (output.IsCompletedSuccessfully)
+            {
+                Check(await output, execution);
+                return true;
+            }
+
+            var end = output.Exception?.InnerException;
+            var isHeld =
+                end is InputRequiredException held && held.QuestionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal);
+            log.Add(
+                $"{epoch}: {(execution.HasCrashed ? "crash" : (end as InputRequiredException)?.Question.Split('\n')[0] ?? end?.Message)}"
+            );
+            if (isMutated)
+                (mayMutate, isHeld) =
+                    isHeld && world.Acts.Count() == acts
+                        ? (false, false)
+                        : throw new InvalidOperationException("Changed code was not held before it acted.");
+            else if (!execution.HasCrashed && !isHeld)
+                Resume(end!);
+            (hasCrashed, Holds, holdsInARow) = (hasCrashed || execution.HasCrashed, Holds + (isHeld ? 1 : 0), isHeld ? holdsInARow + 1 : 0);
+        }
+
+        world.Acts.Select(act => act.Split(' ')[0]).ShouldBeUnique();
+        return false;
+    }
+
+    /// <summary>Describes the course of events. The seed reproduces the program, but not the order of its threads.</summary>
+    public async Task<string> ReportAsync()
+    {
+        var history = (await journal.LoadAsync(CancellationToken.None)).Where(record => record.Tool == JournalKind.HistoryTool);
+        var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}.txt");
+        await File.WriteAllLinesAsync(
+            file,
+            [.. log, .. history.Select(record => $"{record.Epoch} {Encoding.UTF8.GetString(record.Result!)}")]
+        );
+        return $"{hops} {seed}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
+    }
+
+    private void Check(string output, Execution last)
+    {
+        var reference = new Reference(world.Seen);
+        output.ShouldBe(reference.Run(program));
+        world.Acts.Order().ShouldBe(reference.Acts.Order());
+        reference.Unique.ShouldBeUnique();
+        last.Text.Order().ShouldBe(reference.Text.Order());
+        (last.SharedRecords.Changes!.TryGetValue("count", out var count) ? count.GetInt32() : 0).ShouldBe(reference.Increments);
+        sent.Except(journal.Messages.Unread).Except(world.Seen.Values).ShouldBeEmpty("a message was taken and lost");
+        world.ModelAnswers.Except(world.Seen.Values).Where(_ => !hasCrashed).ShouldBeEmpty("a recorded model call was repeated");
+    }
+
+    /// <summary>Lets some of what the step waits for happen. The worker may be away for longer than any wait.</summary>
+    private void Resume(Exception end)
+    {
+        if (end is not (InputRequiredException or SuspendSignal) && StepBackoff.BackoffIn(end) is null)
+            throw new InvalidOperationException("The step failed.", end);
+        journal.Skipped += TimeSpan.FromMinutes(random.Next(70));
+        if (end is InputRequiredException question && (question.ResumeAfter is null || random.Next(2) == 0))
+            answers[question.QuestionId] = JsonSerializer.SerializeToElement(world.Act(question.QuestionId, question.Question));
+        foreach (var child in world.Children.Where(child => child.Value is null && random.Next(2) == 0))
+            world.Children[child.Key] = TestAgentContext.Completed("child", $"v{world.Next()}") with { EndedAt = journal.Now };
+        sent.Add($"m{sent.Count}");
+        journal.Messages.Add(new NewMessage(Guid.Empty, sent[^1], $"n{random.Next(3)}", "\"\""), journal.Now);
+        journal.Skipped += TimeSpan.FromHours(random.Next(2) * 3);
+    }
+
+    private SessionSettings Settings(int epoch, int holds) =>
+        new()
+        {
+            Command = new ExecuteCommand
+            {
+                RunId = Guid.Empty,
+                StepId = "step",
+                Attempt = 1,
+                AgentType = "test",
+                Input = default,
+                TimeoutMs = 0,
+            },
+            StrictReplay = true,
+            Replay = () =>
+                new ReplaySettings
+                {
+                    Patience = TimeSpan.FromMilliseconds(300 * (1 + (holds * 3))),
+                    IsTransient = error => StepBackoff.BackoffIn(error) is not null,
+                    QuietTime = length => quietTimes.Of(Guid.Empty, "", length),
+                    LateCall = (length, quiet) => quietTimes.LateCall(Guid.Empty, "", length, quiet),
+                },
+            AgentType = "test",
+            Tenant = "default",
+            Definition = "test",
+            Epoch = epoch,
+            Worker = "test",
+            Answers = answers.ToDictionary(),
+            Budgets = new UnlimitedRetries(),
+            Times = new CallTimes(),
+            Metrics = Metrics,
+            Time = TimeProvider.System,
+            Jitter = Random.Shared.NextDouble,
+            Logger = NullLogger.Instance,
+        };
+}
