@@ -46,7 +46,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             ? [(KeepAnswers, "changed prompts and reads get their recorded results")]
             : [];
         return new(
-            Digest.Of(string.Join(',', required.Select(request => request.Number))),
+            Digest.Of(string.Join(',', required.Select(request => $"{request.Number}"))),
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
                 + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.",
             [.. keep, (Continue, "the step goes on without these; they stand, and new effects are made in addition to them")]
