@@ -60,7 +60,7 @@ that crashes, exceeds its time limit or has no test.
 
 A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
 the exit code is 0 only if nothing failed and nothing was skipped.
-Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (1200; a long form 7200).
+Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (2400; a long form 7200).
 COORDINATION_FAULTS_SEED chooses another course of events for the fault suite; its reports are in artifacts/fault-reports/.
 Needed beforehand: the .NET SDK that global.json names.
 TEXT

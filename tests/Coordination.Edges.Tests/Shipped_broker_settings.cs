@@ -7,6 +7,7 @@ namespace Coordination.Edges.Tests;
 /// <summary>What the files of deploy/rabbitmq bring about.</summary>
 [Trait("needs", "servers")]
 [Trait("needs", "containers")]
+[Trait("run", "alone")]
 [Trait("kind", "security")]
 public sealed class Shipped_broker_settings(ShippedBroker shipped) : IClassFixture<ShippedBroker>
 {

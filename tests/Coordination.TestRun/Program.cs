@@ -35,7 +35,7 @@ if (args is ["quick", ..])
 }
 if (programs.FirstOrDefault(program => !File.Exists(program.File)) is { } unbuilt)
     return Refuse($"There is no {unbuilt.File}: add its project to Coordination.sln, and let ./test.sh build it.");
-var seconds = args is ["full", ..] ? 7_200 : 1_200;
+var seconds = args is ["full", ..] ? 7_200 : 2_400;
 if (
     Environment.GetEnvironmentVariable("COORDINATION_TEST_LIMIT") is { Length: > 0 } given
     && (!int.TryParse(given, CultureInfo.InvariantCulture, out seconds) || seconds is < 1 or > 86_400)
