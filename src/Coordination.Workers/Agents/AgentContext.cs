@@ -176,15 +176,18 @@ public abstract partial class AgentContext
     internal Suspension Suspension =>
         SessionIfAny?.Suspension ?? LazyInitializer.EnsureInitialized(ref field, () => new Suspension(TimeProvider.System));
 
+    private StepQuestions? questions;
+
     internal StepQuestions Questions =>
         LazyInitializer.EnsureInitialized(
-            ref field,
+            ref questions,
             () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
 
     /// <summary>Connects the published text and the shared records to the step's history, if it has one.</summary>
     internal void UseHistory(EffectSession session)
     {
+        questions = null;
         SharedRecords.Scheduler = session.Scheduler;
         session.Scheduler?.Feed = Append;
     }

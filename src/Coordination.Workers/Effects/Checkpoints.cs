@@ -13,10 +13,21 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
     private const int MostBytes = 64 * 1024;
     private readonly ConcurrentDictionary<string, byte[]> values = new(StringComparer.Ordinal);
 
-    /// <summary>Set under strict replay.</summary>
+    /// <summary>Null for a step without a history.</summary>
     public CheckpointHistory? History { get; set; }
 
-    public Task KeepAsync<T>(string name, T value) => History?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, value);
+    public Task KeepAsync<T>(string name, T value)
+    {
+        // An async method would hide the request from the caller's flow.
+        try
+        {
+            return History?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, value);
+        }
+        catch (ArgumentException refused)
+        {
+            return Task.FromException(refused);
+        }
+    }
 
     private async Task AppendAsync<T>(string name, T value)
     {

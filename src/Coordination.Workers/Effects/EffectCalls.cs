@@ -223,7 +223,8 @@ internal sealed class EffectCalls(
         // The scope ends with this method, because an async-local value never flows back to the caller.
         EffectScope.Current = scope;
         return await (
-            journal.Scheduler?.InScopeAsync(() => call(intent.Key, either.Token), either.Token) ?? call(intent.Key, either.Token)
+            journal.Scheduler?.InScopeAsync(() => call(intent.Key, either.Token), intent.Tool.Timeout, either.Token)
+            ?? call(intent.Key, either.Token)
         );
     }
 }

@@ -52,7 +52,7 @@ internal sealed class EffectLedger(
         (resumed, BegunAt) = (true, journal.Now);
         if (records.FirstOrDefault(record => !CanContinue(record.Definition ?? "")) is { } other)
         {
-            throw new SuspendSignal(new Wait.CompatibleWorker(null, other.Definition ?? ""));
+            throw new SuspendSignal(new Wait.CompatibleWorker(null, HistoryWriter.WithoutSuffix(other.Definition ?? "")));
         }
 
         lock (gate)
@@ -75,12 +75,9 @@ internal sealed class EffectLedger(
     private bool CanContinue(string definition) =>
         definition == settings.Definition
         || settings.ContinuesFrom.Contains(definition)
-        || (
-            definition.EndsWith(HistoryWriter.DefinitionSuffix, StringComparison.Ordinal)
-            && CanContinue(definition[..^HistoryWriter.DefinitionSuffix.Length])
-        );
+        || (HistoryWriter.WithoutSuffix(definition) is var plain && plain != definition && CanContinue(plain));
 
-    /// <summary>Whether the attempt has read the journal. The first attempt of a step has nothing to read.</summary>
+    /// <summary>Whether the attempt has read the journal.</summary>
     public bool IsResumed => resumed;
 
     /// <summary>The effects that fit a condition, in the order of their first calls.</summary>

@@ -3,12 +3,13 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-// Strict replay: every call passes through the step's history.
+// Every call passes through the step's history.
 internal sealed partial class EffectSession : IStepCommands
 {
+    private readonly HashSet<string> divergences = new(StringComparer.Ordinal);
     private Dictionary<int, ReceiveCall> receives = [];
 
-    /// <summary>Null if the step was begun without strict replay.</summary>
+    /// <summary>Null if the step was begun by a release up to 0.3, which recorded no history.</summary>
     public StepScheduler? Scheduler => journal.Scheduler;
 
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
@@ -91,12 +92,6 @@ internal sealed partial class EffectSession : IStepCommands
             {
                 var end = DateTimeOffset.Parse(call.Request.Value!, CultureInfo.InvariantCulture);
                 call.IsTimeLimit = isTimeLimit;
-                if (!call.IsKnown)
-                {
-                    // The monitor reads this record.
-                    journal.AddLater(journal.Decision(TakenValues.SleepEnd, call.Request.Value!));
-                }
-
                 if (call.Recorded is null)
                 {
                     call.Token.ThrowIfCancellationRequested();
@@ -159,7 +154,7 @@ internal sealed partial class EffectSession : IStepCommands
     /// <summary>A step keeps the kind of replay with which it was begun.</summary>
     private void StartHistory()
     {
-        if (Scheduler is not null || !(Resumed.Count == 0 ? settings.StrictReplay : Resumed.Any(HistoryWriter.HasHistory)))
+        if (Scheduler is not null || (Resumed.Count > 0 && !Resumed.Any(HistoryWriter.HasHistory)))
         {
             return;
         }
@@ -176,6 +171,11 @@ internal sealed partial class EffectSession : IStepCommands
                 Now = () => journal.Now,
                 PatienceEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
+                IsStrict = settings.StrictReplay,
+                ReportDivergence = ReportDivergence,
+                MayHaveActed = request =>
+                    request.Kind is not (RequestKind.Effect or RequestKind.Read)
+                    || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },
                 IsOffline = settings.Offline is not null,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
@@ -185,10 +185,24 @@ internal sealed partial class EffectSession : IStepCommands
         );
         journal.Use(scheduler);
         Kept.History = new CheckpointHistory(this, scheduler, journal, settings.Logger);
-        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models))
+        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models).Where(state => !state.IsWithdrawn))
         {
-            ModelKeys.Take(model.Request.Key!);
+            ModelKeys.Reserve(model.Request.Key!);
         }
+    }
+
+    private void ReportDivergence(string difference)
+    {
+        lock (Scheduler!.Gate)
+        {
+            if (!divergences.Add(difference))
+            {
+                return;
+            }
+        }
+
+        settings.Logger.ReplayDiverged(difference);
+        journal.AddLater(journal.Decision(JournalKind.DivergenceTool, difference));
     }
 
     private Task<RunMessage<T>?> ScheduleReceiveAsync<T>(

@@ -12,12 +12,12 @@ internal sealed partial class EffectSession
         );
 
     /// <summary>Messages that the step received earlier and that this attempt has not, because the agent took another path.</summary>
-    public IEnumerable<string> ForgottenMessages =>
-        Scheduler is null && ledger.Resumed.Any(ReceiveCall.IsRecord)
-            ? Mailbox
-                .Calls.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
-                .Select(call => $"message {call.Name} ({call.Message!.Value.Id})")
-            : [];
+    public IEnumerable<string> ForgottenMessages => (
+            Scheduler is not null ? Scheduler.Unrequested(RequestKind.Message).Select(state => receives.GetValueOrDefault(state.Number))
+            : ledger.Resumed.Any(ReceiveCall.IsRecord)
+                ? Mailbox.Calls.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
+            : []
+        ).Where(call => call?.Message is not null).Select(call => $"message {call!.Name} ({call.Message!.Value.Id})");
 
     /// <inheritdoc cref="ReceiveCalls.NextAsync"/>
     public Task<RunMessage<T>?> ReceiveAsync<T>(string name, string? key, TimeSpan? timeout, CancellationToken cancellationToken)

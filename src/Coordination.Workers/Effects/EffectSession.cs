@@ -63,7 +63,7 @@ internal sealed partial class EffectSession
 
     public ModelSpending Models { get; }
 
-    /// <summary>False for the first execution of a step, which has no journal to read.</summary>
+    /// <summary>False for the first execution of a step, which has started no child run yet.</summary>
     public bool MayHaveHistory { get; init; } = true;
 
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>

@@ -127,7 +127,7 @@ internal sealed class ReplayGuard(
     /// </summary>
     private IReadOnlyList<EffectState> Undecided(EffectIntent intent)
     {
-        var excused = journal.Scheduler?.ExcusedKeys(afterRetry: true);
+        var excused = journal.Scheduler?.ExcusedKeys(afterRetry: settings.StrictReplay);
         if (excused is { Count: 0 })
         {
             return [];
@@ -184,7 +184,7 @@ internal sealed class ReplayGuard(
     private static string PrefixOf(IReadOnlyList<EffectState> earlier) =>
         $"{QuestionPrefix}{Digest.Of(string.Concat(earlier.Select(effect => effect.Key).Order(StringComparer.Ordinal)))}:";
 
-    /// <summary>Under strict replay, only the effects that the history has excused can have been left out.</summary>
+    /// <summary>Only the effects that the history has excused can have been left out.</summary>
     private IReadOnlyList<EffectState> Unrequested(HashSet<string>? excused, Func<EffectState, bool> condition)
     {
         lock (gate)

@@ -19,8 +19,7 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     public StepScheduler? Scheduler { get; private set; }
 
     /// <summary>Stores the scheduler's history with every append from now on.</summary>
-    public void Use(StepScheduler scheduler) =>
-        (Scheduler, history) = (scheduler, new HistoryWriter(scheduler, journal, () => Decision(JournalKind.HistoryTool, "")));
+    public void Use(StepScheduler scheduler) => (Scheduler, history) = (scheduler, new HistoryWriter(scheduler, journal, Decision));
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;
@@ -151,7 +150,8 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             Epoch = settings.Epoch,
             Worker = settings.Worker,
             At = journal.Now,
-            Definition = history is null ? settings.Definition : settings.Definition + HistoryWriter.DefinitionSuffix,
+            // A record that precedes the history must keep older workers away too.
+            Definition = Scheduler is { History.Length: 0 } ? settings.Definition + HistoryWriter.DefinitionSuffix : settings.Definition,
             TraceId = Activity.Current?.TraceId.ToString(),
         };
 }

@@ -12,7 +12,7 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
     private const string Time = "now";
     private const string Id = "id";
     private const string Number = "random";
-    public const string SleepEnd = "sleep";
+    private const string SleepEnd = "sleep";
     private const string After = "after:";
     private const string AtStart = After + "start";
 
@@ -25,6 +25,17 @@ internal sealed class TakenValues(StepJournal journal, Func<double> random, Susp
 
     /// <summary>Names the last call that the current branch has made.</summary>
     public string Sequence => branch.Value?.Sequence ?? AtStart;
+
+    /// <summary>Returns the tool under which the journal shows a request's value; null if it does not.</summary>
+    public static string? ToolOf(Request request) =>
+        (request.Kind, request.Name) switch
+        {
+            (RequestKind.Value, nameof(Now)) => Time,
+            (RequestKind.Value, nameof(NewId)) => Id,
+            (RequestKind.Value, nameof(NextRandom)) => Number,
+            (RequestKind.Sleep, _) => SleepEnd,
+            _ => null,
+        };
 
     public DateTimeOffset Now() => TimeAfter(Time, TimeSpan.Zero);
 

@@ -76,8 +76,7 @@ internal sealed class EffectSessions(
         )
         {
             // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.
-            MayHaveHistory =
-                claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand || attempt.Agent.Options.StrictReplay,
+            MayHaveHistory = claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand,
         };
     }
 

@@ -78,7 +78,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         {
             RetryAfterHints.Begin();
             command = await WholeAsync(command, stop);
-            if (effects is { MayHaveHistory: true })
+            if (effects is not null)
             {
                 await effects.ResumeAsync(stop);
                 context.UseHistory(effects);

@@ -43,9 +43,6 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Whether a signal has ever been raised.</summary>
     public bool IsRaised => Volatile.Read(ref isRaised);
 
-    /// <summary>Whether the cause of a signal is gone. Only a test, which may use one context for several attempts, can remove a cause.</summary>
-    public Predicate<Exception> HasLapsed { get; set; } = _ => false;
-
     /// <summary>
     /// The signal that ends the attempt; null while it is not suspended. The first one counts, because the agent may have reached a later one only by
     /// swallowing the first. An effect in doubt takes precedence, because the run decides by it what to compensate.
@@ -56,7 +53,6 @@ internal sealed class Suspension(TimeProvider time)
         {
             lock (gate)
             {
-                signals.RemoveAll(HasLapsed);
                 var first = signals.Find(IsDoubt) ?? signals.FirstOrDefault();
                 return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(WithOthers(wait)) : first;
             }

@@ -20,7 +20,9 @@ public sealed partial class TestAgentContext : AgentContext
     private readonly List<string> held = [];
     private readonly List<DateTimeOffset> sleeping = [];
     private readonly MemoryJournal journal;
-    private readonly Lazy<EffectSession> session;
+    private readonly Lock opening = new();
+    private EffectSession? session;
+    private int epoch;
 
     /// <summary>Creates the first attempt of step <c>step</c> in a fixed run. Override these values with an object initializer.</summary>
     [SetsRequiredMembers]
@@ -37,8 +39,6 @@ public sealed partial class TestAgentContext : AgentContext
         Tenant = "default";
         Logger = NullLogger.Instance;
         this.journal = journal;
-        // Opened at the first effect: an object initializer has set the run and the step by then.
-        session = new Lazy<EffectSession>(() => Open(journal));
     }
 
     /// <summary>Returns a context for the next attempt of the same step, which replays this attempt's effects, reads and model responses. Use it to test that an agent
@@ -90,16 +90,13 @@ public sealed partial class TestAgentContext : AgentContext
             FencingToken = FencingToken + 1,
             Records = Records,
             StrictReplay = StrictReplay,
-            Resumes = true,
         };
         _ = next.Session;
         return next;
     }
 
-    /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>. Each execution then needs its own context, from <see cref="NextAttemptAsync()"/>.</summary>
+    /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>.</summary>
     public bool StrictReplay { get; init; }
-
-    private bool Resumes { get; init; }
 
     /// <summary>What the agent reported, in order.</summary>
     public IReadOnlyList<(int? Percent, string? Note)> Progress => progress;
@@ -274,7 +271,24 @@ public sealed partial class TestAgentContext : AgentContext
         return Task.CompletedTask;
     }
 
-    internal override EffectSession SessionIfAny => session.Value;
+    /// <summary>Opens the session at its first use, when an object initializer has set the run and the step, and again after a suspension has lapsed.</summary>
+    internal override EffectSession SessionIfAny
+    {
+        get
+        {
+            lock (opening)
+            {
+                if (session is null || (session.Suspension.Signal is { } signal && HasLapsed(signal)))
+                {
+                    // A journal in memory works synchronously.
+                    session?.FlushAsync().GetAwaiter().GetResult();
+                    session = Open(journal);
+                }
+
+                return session;
+            }
+        }
+    }
 
     private EffectSession Open(MemoryJournal records)
     {
@@ -303,7 +317,7 @@ public sealed partial class TestAgentContext : AgentContext
                         ArrivalOf = (name, until) => journal.Messages.Next(name, until)?.SentAt ?? until,
                     },
                 SkipWaitAsync = SkipWaitAsync,
-                Epoch = 1,
+                Epoch = ++epoch,
                 Worker = "test",
                 Deadline = Deadline,
                 Answers = Answers,
@@ -316,14 +330,8 @@ public sealed partial class TestAgentContext : AgentContext
             },
             records
         );
-        if (Resumes || StrictReplay || course is not null)
-        {
-            // A journal in memory loads synchronously.
-            opened.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
-            UseHistory(opened);
-        }
-
-        opened.Suspension.HasLapsed = opened.Scheduler is null ? HasLapsed : _ => false;
+        opened.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
+        UseHistory(opened);
         return opened;
     }
 

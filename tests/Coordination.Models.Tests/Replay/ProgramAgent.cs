@@ -95,11 +95,14 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 return await LoopAsync(node, path, value);
             case Op.All or Op.Run:
                 return Mix(await Task.WhenAll(indexes.Select(i => node.Op == Op.All ? BranchAsync(i) : Task.Run(() => BranchAsync(i)))));
-            case Op.ForEach:
+            case Op.Semaphore:
+                using (var semaphore = new SemaphoreSlim(1 + node.N))
+                    return Mix(await Task.WhenAll(indexes.Select(i => AdmitAsync(semaphore, () => BranchAsync(i)))));
+            case Op.ForEach or Op.Throttle:
                 var results = new string[node.Parts.Length];
                 await Parallel.ForEachAsync(
                     indexes,
-                    new ParallelOptions { MaxDegreeOfParallelism = results.Length },
+                    new ParallelOptions { MaxDegreeOfParallelism = node.Op == Op.ForEach ? results.Length : Random.Shared.Next(1, 5) },
                     async (i, _) => results[i] = await BranchAsync(i)
                 );
                 return Mix(results);
@@ -117,6 +120,20 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         {
             using var branch = namesBranches ? context.Branch(path + index) : null;
             return await EvalAsync(node.Parts[index], path + index, value);
+        }
+    }
+
+    private static async Task<string> AdmitAsync(SemaphoreSlim semaphore, Func<Task<string>> branch)
+    {
+        await Task.Delay(Random.Shared.Next(1, 10));
+        await semaphore.WaitAsync();
+        try
+        {
+            return await branch();
+        }
+        finally
+        {
+            semaphore.Release();
         }
     }
 
