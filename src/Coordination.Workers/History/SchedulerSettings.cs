@@ -29,6 +29,7 @@ internal sealed record SchedulerSettings
 
     /// <summary>Whether an export is replayed. Nothing is held then, because the recording itself reports the difference.</summary>
     public required bool IsOffline { get; init; }
+    public required bool IsStrict { get; init; }
 
     /// <summary>Whether the agent has neither handled the failure nor declared what is missing.</summary>
     public required Func<EffectFailure, bool> IsUndeclared { get; init; }
