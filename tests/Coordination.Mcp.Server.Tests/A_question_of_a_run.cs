@@ -29,7 +29,7 @@ public sealed class A_question_of_a_run(EmbeddedServer server)
             .ShouldBe(["mcp run.answer forbidden", "mcp run.answer refused", "mcp run.answer done"]);
     }
 
-    [Theory, InlineData("effect:"), InlineData("runs:more"), InlineData("diverged:0123")]
+    [Theory, InlineData("effect:"), InlineData("runs:more"), InlineData("diverged:0123"), InlineData("nondeterminism:0123")]
     public async Task Is_neither_shown_nor_answered_if_it_is_a_safeguard(string question)
     {
         var subject = $"guarded-{question}";

@@ -15,7 +15,7 @@ internal static class JournalKind
     /// <summary>The manual resolution of an effect in doubt.</summary>
     public const string Signal = "signal";
 
-    /// <summary>The tool of the decisions that hold the history of a step under strict replay.</summary>
+    /// <summary>The tool of the decisions that hold the history of a step.</summary>
     public const string HistoryTool = "history";
 
     /// <summary>The tool of a decision that reports a difference with which a replay went on.</summary>

@@ -113,6 +113,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     private static bool IsSafeguard(string questionId) =>
         questionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
         || questionId.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal)
+        || questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
         || questionId == InputRequired.MoreRunsQuestion;
 
     private static string Failure(RunInfo run) =>

@@ -22,7 +22,7 @@ public abstract partial class AgentContext
     public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
     {
         CheckQuestion(questionId, question);
-        return SessionIfAny?.Scheduler is { } scheduler
+        return SessionIfAny is { Legacy: null, Scheduler: var scheduler }
             ? Questions.AskBlocking<T>(scheduler, questionId, question, openFor)
             : Questions.Ask<T>(questionId, question, openFor);
     }

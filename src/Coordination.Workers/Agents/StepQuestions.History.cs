@@ -73,7 +73,7 @@ internal sealed partial class StepQuestions
         Func<int, string>? ending,
         CancellationToken cancellationToken
     ) =>
-        session?.Scheduler is null
+        session is not { Legacy: null }
             ? AskWithoutHistoryAsync<T>(questionId, question, cancellationToken)
             : ScheduleAsync<T>(
                 new Request(RequestKind.Question, questionId, Digest.Of(question)),
@@ -93,7 +93,7 @@ internal sealed partial class StepQuestions
         CancellationToken cancellationToken
     )
     {
-        var (scheduler, questionId) = (session!.Scheduler!, request.Name);
+        var (scheduler, questionId) = (session!.Scheduler, request.Name);
         return session.ScheduleAsync(
             request,
             added =>

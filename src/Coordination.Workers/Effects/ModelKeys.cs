@@ -26,7 +26,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     public bool IsOffline { get; init; }
 
     /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
-    public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
+    public bool HasLegacyCalls => ledger.Where(IsLegacy).Count > 0;
 
     /// <summary>Whether the journal has answers that this attempt has not asked for, as when its prompts contain the time. Each replay then pays again.</summary>
     public bool HasUnusedAnswers

@@ -85,6 +85,7 @@ internal sealed class EffectSessions(
         var (runId, stepId) = (attempt.Claim.Command.RunId, attempt.Claim.Command.StepId);
         return new ReplaySettings
         {
+            HasFreeSlot = () => attempt.Agent.Slots.Free > 0,
             SentAt = attempt.Claim.Envelope.SentAt,
             IsTransient = error => FailureClassifier.Classify(error, attempt.Agent.Options).Class != Contracts.FailureClass.Permanent,
             QuietTime = length => quietTimes.Of(runId, stepId, length),

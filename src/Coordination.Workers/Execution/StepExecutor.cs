@@ -83,12 +83,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
                 await effects.ResumeAsync(stop);
                 context.UseHistory(effects);
                 CurrentStep.Value =
-                    effects.Scheduler is not null && CurrentStep.Value is { } current
-                        ? current with
-                        {
-                            History = effects,
-                        }
-                        : CurrentStep.Value;
+                    effects.Legacy is null && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;
             }
 
             await using var scope = scopes.CreateAsyncScope();

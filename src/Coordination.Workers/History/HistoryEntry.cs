@@ -150,6 +150,9 @@ internal enum AmendmentKind
 
     /// <summary>The step was held for their absence, so a replay must make them again even without strict replay.</summary>
     Required,
+
+    /// <summary>The code before these checkpoints does not reproduce their values, so a replay must skip it.</summary>
+    Pinned,
 }
 
 /// <summary>The text that one try of a call has published, by name.</summary>

@@ -86,7 +86,7 @@ internal sealed partial class RequestMatcher
     /// <summary>
     /// Whether a flow can continue at a checkpoint. If not, it continues at the one before, as if its worker had died a moment earlier. That is needed in two cases:
     /// 1. the worker died before it stored what followed, so a new turn's values could not be told from the first turn's;
-    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race.
+    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race. By default, this repeats no unrecorded work.
     /// </summary>
     public bool CanSkip(RequestState read, RequestState checkpoint)
     {
@@ -99,6 +99,7 @@ internal sealed partial class RequestMatcher
         }
 
         return !IsOfFlow(checkpoint)
+            || (!IsStrict && checkpoint.Request.LagMs > 0)
             || recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && IsOfFlow(state))
             || !recorded.Exists(state =>
                 !IsOfFlow(state)

@@ -29,7 +29,6 @@ internal sealed record SchedulerSettings
 
     /// <summary>Whether an export is replayed. Nothing is held then, because the recording itself reports the difference.</summary>
     public required bool IsOffline { get; init; }
-    public required bool IsStrict { get; init; }
 
     /// <summary>Whether the agent has neither handled the failure nor declared what is missing.</summary>
     public required Func<EffectFailure, bool> IsUndeclared { get; init; }
@@ -55,6 +54,9 @@ internal sealed record ReplaySettings
 
     /// <summary>Whether the run retries the step after this error.</summary>
     public Func<Exception, bool> IsTransient { get; init; } = _ => false;
+
+    /// <summary>Whether the worker could start another step of the agent.</summary>
+    public Func<bool> HasFreeSlot { get; init; } = () => true;
 
     /// <summary>When the host sent the command, which is the time of the answer that it brings.</summary>
     public DateTimeOffset? SentAt { get; init; }

@@ -111,7 +111,9 @@ internal sealed partial class ScopeScheduler
     private TimeSpan InMemoryUntil(Wait wait)
     {
         var now = Settings.Now();
-        var left = ((TimeSpan?[])[startedAt + (Timeout / 2) - Step.Elapsed, Settings.PatienceEndsAt - now]).Min()!.Value;
+        // The child run may need the slot that its caller occupies.
+        TimeSpan? forSlot = wait is Wait.ChildRuns && !Settings.Replay.HasFreeSlot() ? TimeSpan.FromSeconds(10) : null;
+        var left = ((TimeSpan?[])[forSlot, startedAt + (Timeout / 2) - Step.Elapsed, Settings.PatienceEndsAt - now]).Min()!.Value;
         return Settings.Replay.SkipTo is not null || (wait is Wait.Timed && wait.EndsAt - now > left) ? TimeSpan.Zero : Step.Elapsed + left;
     }
 

@@ -22,6 +22,7 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
     public int? FirstCompletedAfter { get; set; }
     public RequestState? ReplacedBy { get; set; }
     public bool IsReplaced => ReplacedBy is { IsWithdrawn: false };
+    public bool IsPinned { get; set; }
     public bool IsRequired { get; set; }
     public bool IsUnordered { get; set; }
     public bool FollowsRetry { get; set; }
@@ -96,6 +97,7 @@ internal sealed class StepHistory
             AmendmentKind.Required => (false, true),
             _ => (state.IsExcused, state.IsRequired),
         };
+        state.IsPinned |= kind == AmendmentKind.Pinned;
         state.IsWithdrawn |= kind == AmendmentKind.Withdrawn;
     }
 

@@ -18,7 +18,6 @@ public sealed partial class TestAgentContext : AgentContext
     private readonly List<(int? Percent, string? Note)> progress = [];
     private readonly Dictionary<string, RunPlan> called = new(StringComparer.Ordinal);
     private readonly List<string> held = [];
-    private readonly List<DateTimeOffset> sleeping = [];
     private readonly MemoryJournal journal;
     private readonly Lock opening = new();
     private EffectSession? session;
@@ -174,51 +173,11 @@ public sealed partial class TestAgentContext : AgentContext
             throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 
-        Suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
     /// <summary>The time that sleeps have skipped in this attempt and the earlier ones, in whole seconds. A sleep does not wait in a test: it advances <see cref="AgentContext.Now"/>.</summary>
     public TimeSpan Slept => journal.Skipped;
-
-    private protected override async Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken)
-    {
-        Suspension.ThrowIfRaised();
-        lock (sleeping)
-        {
-            sleeping.Add(end);
-        }
-
-        try
-        {
-            // Parallel branches start their own sleeps meanwhile, and the earliest ends first.
-            do
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellationToken);
-            } while (!TrySkipTo(end));
-        }
-        finally
-        {
-            lock (sleeping)
-            {
-                sleeping.Remove(end);
-            }
-        }
-    }
-
-    private bool TrySkipTo(DateTimeOffset end)
-    {
-        lock (sleeping)
-        {
-            var isNext = sleeping.Min() == end;
-            if (isNext)
-            {
-                SkipTo(end);
-            }
-
-            return isNext;
-        }
-    }
 
     // Rounding up hides the moments that the test itself has taken since the sleep began.
     private void SkipTo(DateTimeOffset end) =>
@@ -316,7 +275,6 @@ public sealed partial class TestAgentContext : AgentContext
                         SkipTo = SkipTo,
                         ArrivalOf = (name, until) => journal.Messages.Next(name, until)?.SentAt ?? until,
                     },
-                SkipWaitAsync = SkipWaitAsync,
                 Epoch = ++epoch,
                 Worker = "test",
                 Deadline = Deadline,

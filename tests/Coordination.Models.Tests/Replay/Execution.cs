@@ -50,11 +50,10 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
         CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, null!)
         {
             FlushAsync = Session.FlushAsync,
-            History = Session.Scheduler is null ? null : Session,
+            History = Session.Legacy is null ? Session : null,
         };
         var output = RunAsync(agent);
         await ((Task)output).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Suspension.AgentReturned();
         await Session.EndAsync();
         ThrowIfLost();
         return Suspension.Signal is { } signal ? throw signal : await output;
