@@ -38,7 +38,6 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
     }
 
     public bool HasCrashed => death.IsCancellationRequested;
-    public bool IsOver => HasCrashed || Suspension.IsRaised;
     public string[] Text => string.Concat(text).Split(';', StringSplitOptions.RemoveEmptyEntries);
     DateTimeOffset IEffectJournal.Now => journal.Now;
 
