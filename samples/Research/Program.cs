@@ -26,9 +26,7 @@ builder.Services.AddRunClient();
 if (settings.GetValue("agents", true))
 {
     builder.Services.ConfigureWorkers(settings.GetSection("workers").Bind).AddModels(settings);
-    builder.Services.AddAgent<Lead>("lead", agent => agent.StrictReplay = true);
-    builder.Services.AddAgent<Researcher>("researcher", agent => agent.StrictReplay = true);
-    builder.Services.AddAgent<Publisher>("publisher", agent => agent.StrictReplay = true);
+    builder.Services.AddAgent<Lead>("lead").AddAgent<Researcher>("researcher").AddAgent<Publisher>("publisher");
     Array.ForEach(reviewers, name => builder.Services.AddVoter<Reviewer>(name));
 }
 

@@ -36,7 +36,7 @@ public sealed class BallotClient
         ArgumentNullException.ThrowIfNull(request);
         return await CurrentStep.OnceAsync(
             $"ballot under '{request.Policy}'",
-            (object?)request.BallotId ?? request,
+            request,
             id => SendOpeningAsync(request, id, cancellationToken),
             cancellationToken
         );

@@ -112,9 +112,6 @@ public static class RunRules
             case InputAnswered answer when turn.IsSettled(answer):
                 turn.DoubtSettled(answer);
                 break;
-            case RunTimerDue { Kind: ReplayPause.NoticeKind } notice:
-                turn.ChildHeld(notice);
-                break;
             case RunTimerDue due:
                 turn.TimerDue(due);
                 break;

@@ -38,7 +38,6 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             NeedsChildren = needsChildren,
             NeededJournals = neededJournals,
             StepTransitions = stepTransitions,
-            PausedFor = pausedFor,
         };
     }
 

@@ -2,17 +2,27 @@ namespace Coordination.Workers;
 
 public abstract partial class AgentContext
 {
+    private int budgetReads;
+
     /// <summary>
     /// Returns what the tightest budget of this step has left. Like a read, the value is recorded, so a replay makes the same choices even after a raise.
     /// </summary>
     public Task<BudgetLeft> BudgetLeftAsync() =>
-        Session.Legacy is not { } legacy
+        Session.Scheduler is { } scheduler
             ? Session.OnceAsync(
                 new Request(RequestKind.Value, nameof(BudgetLeftAsync)),
-                _ => ReadBudgetAsync(Session.Scheduler.Settings.Stop),
+                _ => ReadBudgetAsync(scheduler.Settings.Stop),
                 CancellationToken.None
             )
-            : Read("budget-left", legacy.NextBudgetRead(), ReadBudgetAsync);
+            : ReadNumberedBudgetAsync();
+
+    private Task<BudgetLeft> ReadNumberedBudgetAsync() =>
+        // A replay skips finished effects, so a read inside one is identified by that effect and not by its number.
+        Read(
+            "budget-left",
+            new { inside = EffectScope.Current?.Key, number = EffectScope.Current is null ? Interlocked.Increment(ref budgetReads) : 0 },
+            ReadBudgetAsync
+        );
 
     private protected virtual Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) =>
         Session.Spending!.LeftAsync(cancellationToken);

@@ -3,28 +3,27 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-// Every call passes through the step's history.
+// Strict replay: every call passes through the step's history.
 internal sealed partial class EffectSession : IStepCommands
 {
-    private readonly HashSet<string> divergences = new(StringComparer.Ordinal);
+    private Dictionary<int, ReceiveCall> receives = [];
 
-    /// <inheritdoc cref="StepJournal.Scheduler"/>
-    public StepScheduler Scheduler => journal.Scheduler;
-
-    /// <inheritdoc cref="StepJournal.Legacy"/>
-    public LegacyJournal? Legacy => journal.Legacy;
+    /// <summary>Null if the step was begun without strict replay.</summary>
+    public StepScheduler? Scheduler => journal.Scheduler;
 
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
     public void RetryAfter(Exception? error)
     {
-        lock (Scheduler.Gate)
+        if (Scheduler is { } scheduler)
         {
-            Scheduler.Root.RetryAfter(error);
+            lock (scheduler.Gate)
+            {
+                scheduler.Root.RetryAfter(error);
+            }
         }
-
-        if (error is not null)
+        else if (error is not null)
         {
-            Legacy?.Fallbacks.Revoke(error);
+            Fallbacks.Revoke(error);
         }
     }
 
@@ -43,7 +42,7 @@ internal sealed partial class EffectSession : IStepCommands
         CancellationToken cancellationToken
     )
     {
-        var flow = Scheduler.Current;
+        var flow = Scheduler!.Current;
         if (flow.TimeLimit.CanBeCanceled)
         {
             // The link needs no disposal, because the limit's token does not outlive the execution.
@@ -87,15 +86,21 @@ internal sealed partial class EffectSession : IStepCommands
     public Task SleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken) =>
         ScheduleAsync(
             new Request(RequestKind.Sleep, isTimeLimit ? "limit" : "sleep"),
-            added => added with { Value = EndOfSleep(duration) },
+            added => added with { Value = $"{journal.Now + duration:O}" },
             async call =>
             {
                 var end = DateTimeOffset.Parse(call.Request.Value!, CultureInfo.InvariantCulture);
                 call.IsTimeLimit = isTimeLimit;
+                if (!call.IsKnown)
+                {
+                    // The monitor reads this record.
+                    journal.AddLater(journal.Decision(TakenValues.SleepEnd, call.Request.Value!));
+                }
+
                 if (call.Recorded is null)
                 {
                     call.Token.ThrowIfCancellationRequested();
-                    await SuspendableAsync(() => new Sleeps(journal, Suspension, settings.Time).UntilAsync(end, settings.Stop, call.Token));
+                    await SleepUntilAsync(end, call.Token);
                 }
 
                 return call.At = end;
@@ -114,12 +119,6 @@ internal sealed partial class EffectSession : IStepCommands
                 Forms = [],
             };
 
-    private string EndOfSleep(TimeSpan duration)
-    {
-        var end = $"{journal.Now + duration:O}";
-        return Legacy?.Values.Take(TakenValues.SleepEnd, () => end) ?? end;
-    }
-
     private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run)
     {
         if (call.Request.Key is { } key && Find(key) is { } known)
@@ -127,7 +126,7 @@ internal sealed partial class EffectSession : IStepCommands
             replay.Requested(key);
             if (known.Status is EffectStatus.Succeeded or EffectStatus.Failed)
             {
-                Scheduler.Republish(key);
+                Scheduler!.Republish(key);
             }
         }
 
@@ -137,7 +136,7 @@ internal sealed partial class EffectSession : IStepCommands
         )
         {
             // A limit that passed during the suspension withdraws the effect before it starts.
-            var scope = Scheduler.Current.Scope;
+            var scope = Scheduler!.Current.Scope;
             await scope.TurnAsync(call, journal.Now);
             scope.YieldTurn(call);
         }
@@ -160,10 +159,11 @@ internal sealed partial class EffectSession : IStepCommands
     /// <summary>A step keeps the kind of replay with which it was begun.</summary>
     private void StartHistory()
     {
-        var legacy =
-            Resumed.Count > 0 && !Resumed.Any(HistoryWriter.HasHistory)
-                ? new LegacyJournal(Resumed, journal, Suspension, settings.Time)
-                : null;
+        if (Scheduler is not null || !(Resumed.Count == 0 ? settings.StrictReplay : Resumed.Any(HistoryWriter.HasHistory)))
+        {
+            return;
+        }
+
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
         var scheduler = new StepScheduler(
             new SchedulerSettings
@@ -176,37 +176,49 @@ internal sealed partial class EffectSession : IStepCommands
                 Now = () => journal.Now,
                 PatienceEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
-                ReportDivergence = ReportDivergence,
-                MayHaveActed = request =>
-                    request.Kind is not (RequestKind.Effect or RequestKind.Read)
-                    || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },
                 IsOffline = settings.Offline is not null,
-                IsStrict = settings.StrictReplay && legacy is null,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
             HistoryWriter.Read(Resumed)
         );
-        journal.Use(scheduler, legacy);
-        Kept = new Checkpoints(this, journal, legacy is null ? new CheckpointHistory(this, scheduler, journal, settings.Logger) : null);
-        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models).Where(state => !state.IsWithdrawn))
+        journal.Use(scheduler);
+        Kept.History = new CheckpointHistory(this, scheduler, journal, settings.Logger);
+        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models))
         {
-            ModelKeys.Reserve(model.Request.Key!);
+            ModelKeys.Take(model.Request.Key!);
         }
     }
 
-    private void ReportDivergence(string difference)
-    {
-        lock (Scheduler.Gate)
-        {
-            if (!divergences.Add(difference))
+    private Task<RunMessage<T>?> ScheduleReceiveAsync<T>(
+        string name,
+        string? key,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken
+    ) =>
+        ScheduleAsync(
+            new Request(RequestKind.Message, name, key is null ? null : Digest.Of(key)),
+            allocate: null,
+            call =>
             {
-                return;
-            }
-        }
+                ReceiveCall? receive;
+                lock (Scheduler!.Gate)
+                {
+                    if (!receives.TryGetValue(call.Request.Number, out receive))
+                    {
+                        ReceiveCalls.ThrowIfTooMany(receives.Count);
+                        receives[call.Request.Number] = receive = new ReceiveCall
+                        {
+                            Number = call.Request.Number,
+                            Position = new(name, Scope: null, After: 0),
+                            Branch = "",
+                        };
+                    }
+                }
 
-        settings.Logger.ReplayDiverged(difference);
-        journal.AddLater(journal.Decision(JournalKind.DivergenceTool, difference));
-    }
+                return Mailbox.ReceiveInTurnAsync<T>(call, receive, timeout);
+            },
+            cancellationToken
+        );
 }

@@ -10,7 +10,6 @@ internal static class ArgumentHash
     private static readonly JsonSerializerOptions WithoutDefaults = new(AgentJson.Options)
     {
         MaxDepth = 64,
-        AllowDuplicateProperties = true,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { OmitDefaults } },
     };
 

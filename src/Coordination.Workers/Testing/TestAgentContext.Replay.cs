@@ -82,6 +82,7 @@ public sealed partial class TestAgentContext
             await stop.CancelAsync();
         }
 
+        Suspension.AgentReturned();
         await Session.EndAsync();
         if (Question is { } question)
         {

@@ -61,8 +61,7 @@ internal sealed record SourceStep(
     bool InDoubt,
     Suspended? Wait = null,
     long? WorkedMs = null,
-    int StoredBytes = 0,
-    string? QuestionId = null
+    int StoredBytes = 0
 );
 
 /// <summary>What is summed over a run's history and journal.</summary>
