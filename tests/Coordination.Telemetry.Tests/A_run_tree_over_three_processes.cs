@@ -20,7 +20,8 @@ public sealed class A_run_tree_over_three_processes(TracedRun run) : IClassFixtu
         run.Named("step clerk").Select(span => span.Tags["coordination.run_id"]).Distinct().Count().ShouldBe(2);
         run.Named("step investigator").ShouldContain(span => span.Tags["coordination.outcome"].Equals("completed"));
         // On a busy machine, a live worker can lose its short lease too.
-        run.Spans.Where(span => span is { IsError: true, Source: "Coordination" }).ShouldAllBe(span => span.Tags["error.type"].Equals("fenced"));
+        run.Spans.Where(span => span is { IsError: true, Source: "Coordination" })
+            .ShouldAllBe(span => span.Tags["error.type"].Equals("fenced"));
     }
 
     [Fact, Trait("req", "TRC-01")]
