@@ -26,7 +26,9 @@ builder.Services.AddRunClient();
 if (settings.GetValue("agents", true))
 {
     builder.Services.ConfigureWorkers(settings.GetSection("workers").Bind).AddModels(settings);
-    builder.Services.AddAgent<Lead>("lead").AddAgent<Researcher>("researcher").AddAgent<Publisher>("publisher");
+    builder.Services.AddAgent<Lead>("lead", agent => agent.StrictReplay = true);
+    builder.Services.AddAgent<Researcher>("researcher", agent => agent.StrictReplay = true);
+    builder.Services.AddAgent<Publisher>("publisher", agent => agent.StrictReplay = true);
     Array.ForEach(reviewers, name => builder.Services.AddVoter<Reviewer>(name));
 }
 

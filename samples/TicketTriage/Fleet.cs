@@ -15,9 +15,9 @@ public static class Fleet
         ["fraud"] = services => services.AddAgent<FraudAgent>("fraud", AsksModel),
         ["mood"] = services => services.AddAgent<MoodAgent>("mood", AsksModel),
         ["decide"] = services => services.AddAgent<DecideAgent>("decide", OnlyComputes),
-        ["hold"] = services => services.AddAgent<HoldAgent>("hold"),
-        ["refund"] = services => services.AddAgent<RefundAgent>("refund"),
-        ["reply"] = services => services.AddAgent<ReplyAgent>("reply"),
+        ["hold"] = services => services.AddAgent<HoldAgent>("hold", agent => agent.StrictReplay = true),
+        ["refund"] = services => services.AddAgent<RefundAgent>("refund", agent => agent.StrictReplay = true),
+        ["reply"] = services => services.AddAgent<ReplyAgent>("reply", agent => agent.StrictReplay = true),
     };
 
     /// <summary>In the order of the plan.</summary>
@@ -54,5 +54,5 @@ public static class Fleet
     private static void OnlyComputes(AgentOptions agent) => agent.Inline = true;
 
     // The monitor then shows the whole conversation, not only the model's answers.
-    private static void AsksModel(AgentOptions agent) => agent.KeepPrompts = true;
+    private static void AsksModel(AgentOptions agent) => (agent.KeepPrompts, agent.StrictReplay) = (true, true);
 }

@@ -398,6 +398,7 @@ public static class SampleMessages
                 AnswerSchema = Json("""{"type":"boolean"}"""),
                 DeadlineMs = 86_400_000,
                 ResumeAfterMs = 3_600_000,
+                PausesLimits = false,
                 WorkedMs = 1_200,
             }
         );

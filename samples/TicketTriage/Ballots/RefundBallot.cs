@@ -41,7 +41,7 @@ public static class RefundBallot
         services.AddVoter<PolicyVoter>("policy-voter", voter => voter.Inline = true);
         services.AddVoter<GoodwillVoter>("goodwill-voter", voter => voter.Inline = true);
         services.AddVoter<FraudDesk>("fraud-desk", voter => voter.Inline = true);
-        services.AddAgent<PayAgent>("pay");
+        services.AddAgent<PayAgent>("pay", agent => agent.StrictReplay = true);
     }
 
     /// <summary>One step that pays, and a ballot before it. Without the flag nobody asks the expert more than any other voter.</summary>

@@ -17,7 +17,10 @@ public static class DiningDemo
             RecordedModel.All.ToDictionary(model => model.Name, _ => new DiningTable(), StringComparer.Ordinal)
         );
         // Every diner has a slot, so only the locks keep neighbors apart.
-        services.AddAgent<DinerAgent>(DinerAgent.Type, agent => agent.Concurrency = RecordedModel.All.Count * DiningTable.Seats);
+        services.AddAgent<DinerAgent>(
+            DinerAgent.Type,
+            agent => (agent.Concurrency, agent.StrictReplay) = (RecordedModel.All.Count * DiningTable.Seats, true)
+        );
     }
 
     /// <summary>Returns 0 if every diner has eaten in every round, undisturbed.</summary>

@@ -16,7 +16,7 @@ public static class PeopleCases
     public static void AddAgents(IServiceCollection services)
     {
         RefundBallot.AddAgents(services);
-        services.AddAgent<TransferAgent>("transfer");
+        services.AddAgent<TransferAgent>("transfer", agent => agent.StrictReplay = true);
     }
 
     /// <summary>Submits them; the same ones again join those that are there.</summary>

@@ -20,7 +20,7 @@ public static class RunawayDemo
         services.AddSingleton<ScriptedModel>().AddModelPrice(ScriptedModel.Name, ScriptedModel.Price);
         foreach (var type in AgentTypes)
         {
-            services.AddAgent<ClarifyingAgent>(type, agent => agent.KeepPrompts = true);
+            services.AddAgent<ClarifyingAgent>(type, agent => (agent.KeepPrompts, agent.StrictReplay) = (true, true));
         }
     }
 

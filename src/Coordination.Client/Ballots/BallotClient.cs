@@ -36,7 +36,7 @@ public sealed class BallotClient
         ArgumentNullException.ThrowIfNull(request);
         return await CurrentStep.OnceAsync(
             $"ballot under '{request.Policy}'",
-            request,
+            (object?)request.BallotId ?? request,
             id => SendOpeningAsync(request, id, cancellationToken),
             cancellationToken
         );

@@ -196,6 +196,12 @@ public sealed record InputRequired : IStepMessage
     /// </summary>
     public long? ResumeAfterMs { get; init; }
 
+    /// <summary>
+    /// Whether the deadlines and lock hold limits above the step pause until it resumes, within the host's limits. It applies only with <see cref="ResumeAfterMs"/>, to a
+    /// question whose id begins with <c>nondeterminism:</c>. Absent: they keep running. Since 1.3.
+    /// </summary>
+    public bool? PausesLimits { get; init; }
+
     /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
     public long? WorkedMs { get; init; }
 }

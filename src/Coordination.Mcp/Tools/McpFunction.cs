@@ -10,13 +10,7 @@ internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : Dele
     public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, DecisionToken? decision)
     {
         var effect = server.EffectOf(tool) with { FailsFast = tool.Class == EffectClass.Pure };
-        var journaled = new EffectFunction(
-            new Call(server, tool),
-            effect,
-            tool.Tier is null ? null : decision,
-            context.Session,
-            context.Reads
-        )
+        var journaled = new EffectFunction(new Call(server, tool), effect, tool.Tier is null ? null : decision, context.Session)
         {
             UndeclaredRepetition = tool.Scope.Count == 0 ? 0 : null,
             TargetCheck = token => server.CheckAsync(tool, token),

@@ -98,6 +98,9 @@ public sealed record Decision
 
     /// <summary>The changes of step statuses, in order.</summary>
     internal IReadOnlyList<StepTransition> StepTransitions { get; init; } = [];
+
+    /// <summary>For how long from now a held step has paused the run's limits. The calling run then pauses too.</summary>
+    internal TimeSpan? PausedFor { get; init; }
 }
 
 /// <summary>What a decision may know besides state and message.</summary>

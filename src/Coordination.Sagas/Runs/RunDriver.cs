@@ -173,6 +173,8 @@ public sealed class RunDriver
             TraceEnd(span, decision.Next);
         if (TellsCaller(before, decision.Next, message) && RunWriter.ParentOf(saga) is { Call: not null } parent)
             mail.NotifyParent(work, saga, cause, parent.RunId);
+        if (decision.PausedFor is { } pause && RunWriter.ParentOf(saga) is { Call: not null } caller)
+            mail.NotifyParent(work, saga, cause, ReplayPause.Notice(caller, pause));
     }
 
     private static void TraceEnd(Activity span, RunState run)

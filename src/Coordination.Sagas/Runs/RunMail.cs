@@ -185,21 +185,21 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
 
     /// <summary>Fires the parent's timer for child runs, so that the parent checks this run's state.</summary>
     public void NotifyParent(IUnitOfWork work, RunSaga saga, Envelope cause, Guid caller) =>
+        NotifyParent(
+            work,
+            saga,
+            cause,
+            new RunTimerDue
+            {
+                RunId = caller,
+                Kind = new RunTimer(RunTimerKind.Called).KindName,
+                Attempt = 0,
+            }
+        );
+
+    public void NotifyParent(IUnitOfWork work, RunSaga saga, Envelope cause, RunTimerDue notice) =>
         work.Send(
-            ContractOutgoing.To(
-                Wire.RunsEndpoint,
-                new RunTimerDue
-                {
-                    RunId = caller,
-                    Kind = new RunTimer(RunTimerKind.Called).KindName,
-                    Attempt = 0,
-                },
-                Of(saga, cause) with
-                {
-                    RunId = caller,
-                    HopsLeft = Envelope.DefaultHops,
-                }
-            )
+            ContractOutgoing.To(Wire.RunsEndpoint, notice, Of(saga, cause) with { RunId = notice.RunId, HopsLeft = Envelope.DefaultHops })
         );
 
     /// <summary>Tells a run that it is next for a lock.</summary>

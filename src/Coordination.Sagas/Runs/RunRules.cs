@@ -112,6 +112,9 @@ public static class RunRules
             case InputAnswered answer when turn.IsSettled(answer):
                 turn.DoubtSettled(answer);
                 break;
+            case RunTimerDue { Kind: ReplayPause.NoticeKind } notice:
+                turn.ChildHeld(notice);
+                break;
             case RunTimerDue due:
                 turn.TimerDue(due);
                 break;

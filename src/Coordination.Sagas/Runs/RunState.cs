@@ -287,6 +287,14 @@ public sealed record StepState
     [JsonInclude]
     internal CarriedQuestion? Carried { get; init; }
 
+    /// <summary>How often a diverging replay has held the step. These questions do not count in <see cref="Questions"/>.</summary>
+    [JsonInclude]
+    internal int? ReplayHolds { get; init; }
+
+    /// <summary>The pause that holds of this step, or of steps in its child runs, have caused.</summary>
+    [JsonInclude]
+    internal ReplayPause? ReplayPause { get; init; }
+
     /// <summary>When the step last resumed after a budget had held it.</summary>
     [JsonInclude]
     internal DateTimeOffset? BudgetHeldUntil { get; init; }

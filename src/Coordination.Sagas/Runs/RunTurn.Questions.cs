@@ -12,6 +12,7 @@ internal sealed partial class RunTurn
     {
         var step = IsDoubt(question.QuestionId) ? Update(question.StepId, s => s with { InDoubt = true }) : At(question.StepId);
         var carried = step.Carried?.Id == question.QuestionId ? step.Carried : null;
+        var isHold = question.QuestionId.StartsWith(ReplayPause.QuestionPrefix, StringComparison.Ordinal);
         if (run.Ending is not null)
         {
             Stopped(step.Id, ReasonCode.Cancelled, detail: null, incidentId: null);
@@ -22,12 +23,14 @@ internal sealed partial class RunTurn
             Update(step.Id, s => s with { Status = StepStatus.InputWait, Carried = null });
             Dispatch(step.Id);
         }
-        else if (carried is null && step.Questions >= context.Limits.MaxQuestions)
+        else if (carried is null && (isHold ? step.ReplayHolds ?? 0 : step.Questions) >= context.Limits.MaxQuestions)
         {
             Fail(step.Id, ReasonCode.LivelockStopped, $"asked more than {context.Limits.MaxQuestions} questions", incidentId: null);
         }
         else
         {
+            if (isHold && question is { PausesLimits: true, ResumeAfterMs: { } interval })
+                PauseLimits(step.Id, Milliseconds(interval) + ReplayPause.ForReplay);
             var open = question.DeadlineMs is { } ms ? carried?.EndsAt ?? context.Now + Milliseconds(ms) : run.DeadlineAt;
             // Each round is an attempt with two history entries, so a worker cannot make the host spin.
             var resumesAt = question.ResumeAfterMs is { } after ? context.Now + Milliseconds(Math.Max(after, step.Attempt * 10L)) : open;
@@ -40,7 +43,8 @@ internal sealed partial class RunTurn
                         Reason = IsDoubt(question.QuestionId) ? ReasonCode.InDoubt : s.Reason,
                         // A carried question keeps the attempt that asked it first, which identifies it for notifications.
                         Question = carried is null ? question : s.Question,
-                        Questions = s.Questions + (carried is null ? 1 : 0),
+                        Questions = s.Questions + (carried is null && !isHold ? 1 : 0),
+                        ReplayHolds = carried is null && isHold ? (s.ReplayHolds ?? 0) + 1 : s.ReplayHolds,
                         Carried = null,
                         ResumesAt = resumesAt < open ? resumesAt : null,
                         WaitEndsAt = Earlier(open, run.DeadlineAt),

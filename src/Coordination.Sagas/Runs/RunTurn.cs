@@ -38,6 +38,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             NeedsChildren = needsChildren,
             NeededJournals = neededJournals,
             StepTransitions = stepTransitions,
+            PausedFor = pausedFor,
         };
     }
 

@@ -2,27 +2,17 @@ namespace Coordination.Workers;
 
 public abstract partial class AgentContext
 {
-    private int budgetReads;
-
     /// <summary>
     /// Returns what the tightest budget of this step has left. Like a read, the value is recorded, so a replay makes the same choices even after a raise.
     /// </summary>
     public Task<BudgetLeft> BudgetLeftAsync() =>
-        Session.Scheduler is { } scheduler
+        Session.Legacy is not { } legacy
             ? Session.OnceAsync(
                 new Request(RequestKind.Value, nameof(BudgetLeftAsync)),
-                _ => ReadBudgetAsync(scheduler.Settings.Stop),
+                _ => ReadBudgetAsync(Session.Scheduler.Settings.Stop),
                 CancellationToken.None
             )
-            : ReadNumberedBudgetAsync();
-
-    private Task<BudgetLeft> ReadNumberedBudgetAsync() =>
-        // A replay skips finished effects, so a read inside one is identified by that effect and not by its number.
-        Read(
-            "budget-left",
-            new { inside = EffectScope.Current?.Key, number = EffectScope.Current is null ? Interlocked.Increment(ref budgetReads) : 0 },
-            ReadBudgetAsync
-        );
+            : Read("budget-left", legacy.NextBudgetRead(), ReadBudgetAsync);
 
     private protected virtual Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) =>
         Session.Spending!.LeftAsync(cancellationToken);

@@ -28,13 +28,13 @@ public abstract partial class AgentContext
             throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
         }
 
-        if (SessionIfAny is { Scheduler: not null } session)
+        if (SessionIfAny is { } session)
         {
+            session.Legacy?.Values.Calling(Digest.Of(name));
             var request = new Request(RequestKind.ChildRun, name, ArgumentHash.Of(identity)) { IsKeyed = true };
             return session.ScheduleAsync(request, allocate: null, call => AwaitChildAsync(call, plan), cancellationToken);
         }
 
-        SessionIfAny?.Values.Calling(Digest.Of(name));
         return StartAsync(name, plan, cancellationToken);
     }
 
@@ -61,10 +61,13 @@ public abstract partial class AgentContext
 
     private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan)
     {
-        var (name, scheduler) = (call.Request.Name, Session.Scheduler!);
+        var (name, scheduler) = (call.Request.Name, Session.Scheduler);
         lock (scheduler.Gate)
         {
-            if (scheduler.History.Named(RequestKind.ChildRun, name).First(first => !first.IsWithdrawn).Request.Hash != call.Request.Hash)
+            if (
+                !scheduler.Settings.IsOffline
+                && scheduler.History.Named(RequestKind.ChildRun, name).First(first => !first.IsWithdrawn).Request.Hash != call.Request.Hash
+            )
             {
                 throw new PermanentFailure(
                     $"This step has called '{name}' before, with another plan. Use another name for other work.",
@@ -104,7 +107,7 @@ public abstract partial class AgentContext
                 $"Agent type '{AgentType}' cannot start child runs here: a vote cannot wait, and an Inline agent runs inside a database transaction."
             );
         return Session.SuspendableAsync(() =>
-            calls.CallAsync(name, plan, isInHistory: Session.Scheduler?.Current.Call?.IsKnown is true, cancellationToken)
+            calls.CallAsync(name, plan, isInHistory: Session.Scheduler.Current.Call?.IsKnown is true, cancellationToken)
         );
     }
 }

@@ -7,7 +7,7 @@ public abstract partial class AgentContext
     /// Appends to a text of this step, which readers follow with <see cref="RunClient.WatchAsync"/>. It never blocks, and neither the database nor a limit makes it
     /// fail. A replay publishes its text again from the start: readers get nothing twice, and where it differs the text is replaced.
     /// </summary>
-    /// <remarks>Compensations, votes and inline agents publish nothing. Only <see cref="AgentOptions.StrictReplay"/> keeps the text of code that a replay skips.</remarks>
+    /// <remarks>Compensations, votes and inline agents publish nothing.</remarks>
     /// <param name="text">The next part. A text keeps its first 262,144 characters, and all texts of a step 1,048,576.</param>
     /// <param name="name">Distinguishes up to 100 texts of the step. It is cut to 100 characters.</param>
     public void Publish(string text, string name = "text")

@@ -26,7 +26,7 @@ public abstract partial class AgentContext
 
     /// <inheritdoc cref="TryReceiveAsync{T}(string, CancellationToken)"/>
     /// <param name="name">The name under which it was sent.</param>
-    /// <param name="key">Identifies the call in a replay, for example <c>turn-7</c>. An agent needs it if it skips earlier calls by a checkpoint.</param>
+    /// <param name="key">Identifies the call in a replay, for example <c>turn-7</c>.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<RunMessage<T>?> TryReceiveAsync<T>(string name, string key, CancellationToken cancellationToken = default) =>
         Receive<T>(name, key ?? throw new ArgumentNullException(nameof(key)), timeout: null, cancellationToken);
@@ -45,7 +45,7 @@ public abstract partial class AgentContext
 
     /// <inheritdoc cref="ReceiveAsync{T}(string, TimeSpan, CancellationToken)"/>
     /// <param name="name">The name under which it was sent.</param>
-    /// <param name="key">Identifies the call in a replay, for example <c>turn-7</c>. An agent needs it if it skips earlier calls by a checkpoint.</param>
+    /// <param name="key">Identifies the call in a replay, for example <c>turn-7</c>.</param>
     /// <param name="timeout">Up to 366 days.</param>
     /// <param name="cancellationToken">Stops waiting while the step has not been suspended.</param>
     public Task<RunMessage<T>?> ReceiveAsync<T>(string name, string key, TimeSpan timeout, CancellationToken cancellationToken = default) =>

@@ -5,10 +5,6 @@ namespace Coordination.Workers;
 // Models and their tools.
 public abstract partial class AgentContext
 {
-    private readonly RepeatedReads reads = new();
-
-    internal RepeatedReads Reads => reads;
-
     /// <summary>
     /// Wraps a model so that its responses are journaled: later attempts of the step replay them instead of calling it again. Tokens and cost count toward the
     /// run. For tool calls use <see cref="ToolLoop"/>, or put this client below your own function invocation, so that every turn is recorded separately.
@@ -41,7 +37,6 @@ public abstract partial class AgentContext
                 ? new JournaledChatClient(client, Session, price) { OwnsInner = false }
                 : client,
             Session,
-            reads,
             Questions.ApproveAsync
         );
     }
@@ -79,7 +74,7 @@ public abstract partial class AgentContext
                 $"Effect tool '{tool.Name}' needs a probe: wrap the call in context.Effect inside the function.",
                 nameof(tool)
             )
-            : new EffectFunction(function, tool, decision, Session, reads);
+            : new EffectFunction(function, tool, decision, Session);
     }
 
     /// <summary>Calls a model once; later attempts replay the recorded response.</summary>
@@ -105,7 +100,7 @@ public abstract partial class AgentContext
         ModelPrice? price = null
     )
     {
-        Session.Values.Calling(PromptHash.OfLastText(messages));
+        Session.Legacy?.Values.Calling(PromptHash.OfLastText(messages));
         return ModelQuestion.AskAsync(Session, Model(client, price), messages, options, check, CancellationToken.None);
     }
 }

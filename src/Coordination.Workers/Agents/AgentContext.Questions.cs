@@ -22,14 +22,14 @@ public abstract partial class AgentContext
     public T AskPerson<T>(string questionId, string question, TimeSpan? openFor = null)
     {
         CheckQuestion(questionId, question);
-        return SessionIfAny?.Scheduler is { } scheduler
-            ? scheduler.Current.Scope.Threads.Block(Questions.AskAsync<T>(questionId, question, openFor, CancellationToken.None))
+        return SessionIfAny is { Legacy: null, Scheduler: var scheduler }
+            ? Questions.AskBlocking<T>(scheduler, questionId, question, openFor)
             : Questions.Ask<T>(questionId, question, openFor);
     }
 
     /// <summary>
-    /// Waits durably for a person's answer, which covers only the text that the person saw. Under <see cref="AgentOptions.StrictReplay"/> the question is one wait
-    /// among others: parallel branches go on, and <see cref="WithTimeoutAsync"/> can withdraw it. Otherwise it suspends the step like <see cref="AskPerson{T}"/>.
+    /// Waits durably for a person's answer, which covers only the text that the person saw. The question is one wait
+    /// among others: parallel branches go on, and <see cref="WithTimeoutAsync"/> can withdraw it.
     /// </summary>
     /// <param name="questionId">Names the question within the step, 1 to 100 characters. The id that people answer may have a suffix.</param>
     /// <param name="question">The question.</param>

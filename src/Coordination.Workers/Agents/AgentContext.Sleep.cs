@@ -22,16 +22,14 @@ public abstract partial class AgentContext
         }
 
         duration = duration > TimeSpan.Zero ? duration : TimeSpan.Zero;
-        return Session.Scheduler is null
-            ? SleepUntilAsync(Session.Values.EndOfSleep(duration), cancellationToken)
-            : Session.SleepAsync(duration, isTimeLimit, cancellationToken);
+        return Session.SleepAsync(duration, isTimeLimit, cancellationToken);
     }
 
     /// <summary>
-    /// Waits for child runs, but no longer than a durable sleep. Unlike <see cref="Task.WhenAny(Task, Task)"/>, it stops waiting for the loser and
-    /// records the winner, so a replay takes the same branch. A child run that loses is not cancelled.
+    /// Waits for any calls, but no longer than a durable sleep. Unlike <see cref="Task.WhenAny(Task, Task)"/>, it stops waiting for the loser.
+    /// A child run that loses is not cancelled.
     /// </summary>
-    /// <param name="name">Identifies this timeout within the step; 1 to 90 characters.</param>
+    /// <param name="name">Names this timeout; 1 to 90 characters.</param>
     /// <param name="limit">As for <see cref="SleepAsync"/>.</param>
     /// <param name="wait">Starts the wait, and passes the token on.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
@@ -45,15 +43,16 @@ public abstract partial class AgentContext
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(wait);
-        if (Session.Scheduler is { } scheduler)
+        if (Session.Legacy is null)
         {
-            return await RaceAsync(scheduler, name, limit, wait, cancellationToken);
+            return await RaceAsync(Session.Scheduler, name, limit, wait, cancellationToken);
         }
 
+        // A step without a history stores the winner as a checkpoint.
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var (sleep, result) = (SleepAsync(limit, race.Token), wait(race.Token));
+            var (sleep, result) = (StartSleepAsync(limit, isTimeLimit: true, race.Token), wait(race.Token));
             if (Kept<bool?>(Checkpoints.TimeoutPrefix + name, null) is not { } inTime)
             {
                 inTime = await Task.WhenAny(result, sleep) == result;
@@ -117,7 +116,4 @@ public abstract partial class AgentContext
             winner.SetFromTask(arm);
         }
     }
-
-    private protected virtual Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
-        Session.SleepUntilAsync(end, cancellationToken);
 }

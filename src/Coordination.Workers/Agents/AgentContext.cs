@@ -176,21 +176,24 @@ public abstract partial class AgentContext
     internal Suspension Suspension =>
         SessionIfAny?.Suspension ?? LazyInitializer.EnsureInitialized(ref field, () => new Suspension(TimeProvider.System));
 
+    private StepQuestions? questions;
+
     internal StepQuestions Questions =>
         LazyInitializer.EnsureInitialized(
-            ref field,
-            () => new StepQuestions(Answers, SessionIfAny?.QuestionIds ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
+            ref questions,
+            () => new StepQuestions(Answers, SessionIfAny?.Legacy?.Questions ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
 
-    /// <summary>Connects the published text and the shared records to the step's history, if it has one.</summary>
+    /// <summary>Connects the published text and the shared records to the step's history.</summary>
     internal void UseHistory(EffectSession session)
     {
+        questions = null;
         SharedRecords.Scheduler = session.Scheduler;
-        session.Scheduler?.Feed = Append;
+        session.Scheduler.Feed = Append;
     }
 
     /// <summary>Executes the agent.</summary>
-    internal Task<T> RunAsync<T>(Func<Task<T>> agent) => SessionIfAny?.Scheduler?.Root.RunAsync(agent) ?? agent();
+    internal Task<T> RunAsync<T>(Func<Task<T>> agent) => SessionIfAny?.Scheduler.Root.RunAsync(agent) ?? agent();
 
     internal ChildRuns? Calls { get; init; }
 

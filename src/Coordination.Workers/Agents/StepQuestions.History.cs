@@ -1,10 +1,69 @@
 namespace Coordination.Workers;
 
-// Strict replay: a question is one of the step's waits, and its answer belongs to one request with one text.
+// A question is one of the step's waits, and its answer belongs to one request with one text.
 internal sealed partial class StepQuestions
 {
+    private static readonly TimeSpan OtherBranchesDelay = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>The hash under which the history has each text that this execution has asked. The scheduler's lock guards it.</summary>
+    private readonly Dictionary<(string Id, string? Hash), string?> asked = [];
+
     public Task<T> AskAsync<T>(string questionId, string question, TimeSpan? openFor, CancellationToken cancellationToken) =>
         AskAsync<T>(questionId, question, openFor, ending: null, cancellationToken);
+
+    /// <summary>Without strict replay, an equal question shares the earlier answer, and so does one whose text has changed for no known reason.</summary>
+    public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, TimeSpan? openFor)
+    {
+        var request = new Request(RequestKind.Question, questionId, Digest.Of(question));
+        if (!scheduler.Settings.IsStrict)
+        {
+            request = AsAskedBefore(scheduler, request);
+        }
+
+        return scheduler.Current.Scope.Threads.Block(
+            ScheduleAsync<T>(request, question, openFor, ending: null, isBlocking: true, CancellationToken.None)
+        );
+    }
+
+    private Request AsAskedBefore(StepScheduler scheduler, Request request)
+    {
+        var (flow, scope) = (scheduler.Current, scheduler.Current.Scope);
+        if (Reworded() is { LagMs: > 0 and var lag })
+        {
+            // A parallel branch may be about to ask the recorded question.
+            scope.Threads.Block(PauseAsync(OtherBranchesDelay + TimeSpan.FromMilliseconds(Math.Min(lag * 2, 10_000))));
+        }
+
+        lock (scheduler.Gate)
+        {
+            var hash = request.Hash;
+            if (!asked.TryGetValue((request.Name, hash), out var recordedHash) && Reworded() is { } recorded)
+            {
+                scheduler.Settings.ReportDivergence($"The text of the question '{recorded.Key}' has changed, and it was not asked again.");
+                recordedHash = recorded.Hash;
+            }
+
+            hash = asked[(request.Name, hash)] = recordedHash ?? hash;
+            var equal = scheduler
+                .History.Named(RequestKind.Question, request.Name)
+                .FirstOrDefault(one => one.Request.Hash == hash && !one.IsWithdrawn);
+            return request with { Hash = hash, Key = equal?.Request.Key };
+        }
+
+        Request? Reworded()
+        {
+            lock (scheduler.Gate)
+            {
+                return scope.Replay.Reworded(scope.InFlow(flow, request))?.Request;
+            }
+        }
+
+        async Task<bool> PauseAsync(TimeSpan delay)
+        {
+            await Task.Delay(delay, scheduler.Settings.Time);
+            return true;
+        }
+    }
 
     /// <summary>Asks a question whose text may end with its number among those of its id.</summary>
     private Task<T> AskAsync<T>(
@@ -13,21 +72,36 @@ internal sealed partial class StepQuestions
         TimeSpan? openFor,
         Func<int, string>? ending,
         CancellationToken cancellationToken
+    ) =>
+        session is not { Legacy: null }
+            ? AskWithoutHistoryAsync<T>(questionId, question, cancellationToken)
+            : ScheduleAsync<T>(
+                new Request(RequestKind.Question, questionId, Digest.Of(question)),
+                question,
+                openFor,
+                ending,
+                isBlocking: false,
+                cancellationToken
+            );
+
+    private Task<T> ScheduleAsync<T>(
+        Request request,
+        string question,
+        TimeSpan? openFor,
+        Func<int, string>? ending,
+        bool isBlocking,
+        CancellationToken cancellationToken
     )
     {
-        if (session?.Scheduler is not { } scheduler)
-        {
-            return AskWithoutHistoryAsync<T>(questionId, question, cancellationToken);
-        }
-
+        var (scheduler, questionId) = (session!.Scheduler, request.Name);
         return session.ScheduleAsync(
-            new Request(RequestKind.Question, questionId, Digest.Of(question)),
+            request,
             added =>
             {
                 var number = Enumerable
                     .Range(1, int.MaxValue - 1)
                     .First(one => scheduler.History.Find(QuestionIds.Numbered(questionId, one)) is null);
-                return added with { Key = QuestionIds.Numbered(questionId, number), Value = ending?.Invoke(number) };
+                return added with { Key = added.Key ?? QuestionIds.Numbered(questionId, number), Value = ending?.Invoke(number) };
             },
             async call =>
             {
@@ -43,6 +117,7 @@ internal sealed partial class StepQuestions
                     throw new PermanentFailure($"The answer does not fit {typeof(T).Name}.");
                 }
 
+                call.IsBlocking = isBlocking;
                 await suspension.IdleAsync(new Wait.Answer(open), TimeSpan.Zero, call.Token);
                 throw suspension.Raise(open);
             },

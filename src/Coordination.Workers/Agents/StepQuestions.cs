@@ -74,7 +74,7 @@ internal sealed partial class StepQuestions(
         var calls = Array.ConvertAll(CanonicalForms.Of(json), form => $"{tool} with {Encoding.UTF8.GetString(form)}");
         var call = answers.ContainsKey(ApprovalId(calls[^1])) ? calls[^1] : calls[0];
         var id = ApprovalId(call);
-        if (session?.Scheduler is not null)
+        if (session is { Legacy: null })
         {
             return await AskAsync<bool>(id, $"May the agent call {call}", openFor: null, ending: Again, CancellationToken.None) ? 1 : null;
         }

@@ -13,7 +13,7 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     private readonly Dictionary<string, JsonElement> changed = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
 
-    /// <summary>Set under strict replay. The history then has every read and change, so code that a replay skips keeps its changes.</summary>
+    /// <summary>Null for an inline agent. The history has every read and change, so code that a replay skips keeps its changes.</summary>
     public StepScheduler? Scheduler { get; set; }
 
     private Lock Gate => Scheduler?.Gate ?? gate;

@@ -21,7 +21,6 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
             end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, isInHistory, either.Token) : end;
         }
 
-        suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
@@ -31,23 +30,10 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
         RunInfo? end;
         try
         {
+            await step.FlushAsync();
             end =
-                await suspension.Activity.TrackAsync(
-                    $"{id}",
-                    async () =>
-                    {
-                        await step.FlushAsync();
-                        return await runs.CallAsync(
-                            id,
-                            plan,
-                            step,
-                            name,
-                            settings.MayHaveHistory || allowed,
-                            isInHistory,
-                            cancellationToken
-                        );
-                    }
-                ) ?? await EndBeforeIdleAsync(id, name, cancellationToken);
+                await runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, isInHistory, cancellationToken)
+                ?? await EndBeforeIdleAsync(id, name, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)
         {

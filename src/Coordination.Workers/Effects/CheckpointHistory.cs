@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Workers;
 
-/// <summary>Checkpoints under strict replay. A checkpoint is a position in the history: the flow that reads it continues there, and parallel flows replay as usual.</summary>
+/// <summary>A checkpoint is a position in the history: the flow that reads it continues there, and parallel flows replay as usual.</summary>
 internal sealed class CheckpointHistory(EffectSession session, StepScheduler scheduler, StepJournal journal, ILogger logger)
 {
     /// <summary>The stored values, by the number of the request that saved them.</summary>
@@ -18,6 +18,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
     /// <summary>The names that each scope has used, with the number of the first read if that came first.</summary>
     private readonly Dictionary<(ScopeScheduler, string), int?> used = [];
 
+    /// <summary>The stored checkpoints that are newer than the one which <c>Kept</c> has returned.</summary>
+    private readonly HashSet<RequestState> passedOver = [];
+
     public Task KeepAsync(string name, JournalRecord record)
     {
         var scope = scheduler.Current.Scope;
@@ -27,7 +30,7 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                 added => added with { Texts = TextOf(scope, added), HasOpenCalls = HasOpenCalls(scope, added) },
                 async call =>
                 {
-                    if (call.Recorded is null)
+                    if (HasChanged(call, record) || call.Recorded is null)
                     {
                         await journal.AppendAsync(record with { ArgsHash = $"{call.Request.Number}" });
                     }
@@ -66,6 +69,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                 .History.Named(RequestKind.Checkpoint, name)
                 .Reverse()
                 .FirstOrDefault(one => CanContinueAt(one, read, flow.Scope));
+            passedOver.UnionWith(
+                scheduler.History.Named(RequestKind.Checkpoint, name).Where(one => one.Number > (checkpoint?.Number ?? 0))
+            );
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
                 foreach (
@@ -80,10 +86,45 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
         }
     }
 
+    /// <summary>Whether a replay saves another value. If that is because <c>Kept</c> has passed over the checkpoint, the step starts again and skips to it.</summary>
+    private bool HasChanged(PendingCall call, JournalRecord record)
+    {
+        lock (scheduler.Gate)
+        {
+            if (!stored.TryGetValue(call.Request.Number, out var before) || before.AsSpan().SequenceEqual(record.Result))
+            {
+                return false;
+            }
+
+            if (scheduler.Settings is not { IsStrict: false, IsOffline: false } || !passedOver.Contains(call.Entry))
+            {
+                return true;
+            }
+
+            // Checkpoints that directly follow their read are pinned at once, so that a wide fan-out starts again only once.
+            scheduler.Append(
+                new Amendment(
+                    AmendmentKind.Pinned,
+                    [
+                        .. passedOver
+                            .Where(one => one.Request.Name == call.Request.Name || one.CheckpointReads.Contains(one.Request.After))
+                            .Select(one => one.Number),
+                    ]
+                )
+            );
+            throw session.Suspension.Raise(new SuspendSignal(new Wait.Backoff(journal.Now, "The step continues at its last checkpoint.")));
+        }
+    }
+
     private bool CanContinueAt(RequestState checkpoint, RequestState read, ScopeScheduler scope) =>
         stored.ContainsKey(checkpoint.Number)
-        && !checkpoint.Request.HasOpenCalls
-        && (checkpoint.Request.Scope != scope.Key || scope.Replay.Matcher.CanSkip(read, checkpoint));
+        && (
+            checkpoint.IsPinned
+            || (
+                !checkpoint.Request.HasOpenCalls
+                && (checkpoint.Request.Scope != scope.Key || scope.Replay.Matcher.CanSkip(read, checkpoint))
+            )
+        );
 
     private bool HasOpenCalls(ScopeScheduler scope, Request checkpoint)
     {

@@ -4,27 +4,50 @@ using System.Text.Json;
 namespace Coordination.Workers;
 
 /// <summary>Named checkpoints that a step saves for its later attempts.</summary>
-internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
+internal sealed class Checkpoints(EffectSession session, StepJournal journal, CheckpointHistory? history)
 {
     public const string TimeoutPrefix = "in time:";
 
     private const string Prefix = "kept:";
     private const int MostName = 100;
     private const int MostBytes = 64 * 1024;
-    private readonly ConcurrentDictionary<string, byte[]> values = new(StringComparer.Ordinal);
 
-    /// <summary>Set under strict replay.</summary>
-    public CheckpointHistory? History { get; set; }
+    /// <summary>The last value of each name, for a step without a history.</summary>
+    private readonly ConcurrentDictionary<string, byte[]> values = new(
+        session
+            .Resumed.Where(IsCheckpoint)
+            .GroupBy(
+                record => record.Tool![Prefix.Length..],
+                (name, all) => KeyValuePair.Create(name, all.Last().Result!),
+                StringComparer.Ordinal
+            ),
+        StringComparer.Ordinal
+    );
 
-    public Task KeepAsync<T>(string name, T value) => History?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, value);
-
-    private async Task AppendAsync<T>(string name, T value)
+    public Task KeepAsync<T>(string name, T value)
     {
-        var record = RecordOf(name, value);
-        suspension.ThrowIfRaised();
-        await journal.AppendAsync(record);
-        values[name] = record.Result!;
+        // An async method would hide the request from the caller's flow.
+        try
+        {
+            return history?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, RecordOf(name, value));
+        }
+        catch (ArgumentException refused)
+        {
+            return Task.FromException(refused);
+        }
     }
+
+    private Task<byte[]> AppendAsync(string name, JournalRecord record) =>
+        session.ScheduleAsync(
+            new Request(RequestKind.Checkpoint, name),
+            allocate: null,
+            async _ =>
+            {
+                await journal.AppendAsync(record);
+                return values[name] = record.Result!;
+            },
+            CancellationToken.None
+        );
 
     private JournalRecord RecordOf<T>(string name, T value)
     {
@@ -55,19 +78,11 @@ internal sealed class Checkpoints(StepJournal journal, Suspension suspension)
         && !tool.StartsWith(Prefix + TimeoutPrefix, StringComparison.Ordinal);
 
     public T Find<T>(string name, T otherwise) =>
-        (History is null ? values.GetValueOrDefault(name) : History.Find(name)) is { } json
+        (history is null ? values.GetValueOrDefault(name) : history.Find(name)) is { } json
             ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)!
             : otherwise;
 
     public static bool IsCheckpoint(JournalRecord record) =>
         record is { Kind: JournalKind.Decision, Key: null, Result: not null, Tool: { } tool }
         && tool.StartsWith(Prefix, StringComparison.Ordinal);
-
-    public void Replay(IEnumerable<JournalRecord> records)
-    {
-        foreach (var record in records.Where(IsCheckpoint))
-        {
-            values[record.Tool![Prefix.Length..]] = record.Result!;
-        }
-    }
 }

@@ -115,7 +115,7 @@ internal sealed class EffectCalls(
         if (call.Known is null or { Status: EffectStatus.Retryable or EffectStatus.NotDone, MayHaveHappened: false })
         {
             // A time limit withdraws a call that has certainly not happened. Any other call must find out its outcome.
-            journal.Scheduler?.Current.Call?.Token.ThrowIfCancellationRequested();
+            journal.Scheduler.Current.Call?.Token.ThrowIfCancellationRequested();
         }
 
         return await ledger.IntendAsync(call.Intent, Intention(call.Intent), call.Redeems) switch
@@ -222,8 +222,6 @@ internal sealed class EffectCalls(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken, intent.Cancellation);
         // The scope ends with this method, because an async-local value never flows back to the caller.
         EffectScope.Current = scope;
-        return await (
-            journal.Scheduler?.InScopeAsync(() => call(intent.Key, either.Token), either.Token) ?? call(intent.Key, either.Token)
-        );
+        return await journal.Scheduler.InScopeAsync(() => call(intent.Key, either.Token), intent.Tool.Timeout, either.Token);
     }
 }

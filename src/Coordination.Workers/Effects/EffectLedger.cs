@@ -6,19 +6,10 @@ namespace Coordination.Workers;
 /// The state of the step's effects: loaded from the journal once, and updated with each record that this attempt writes. <see cref="ClaimJournal"/>
 /// commits each record together with those buffered in <see cref="StepJournal"/>.
 /// </summary>
-internal sealed class EffectLedger(
-    SessionSettings settings,
-    StepJournal journal,
-    TakenValues values,
-    Checkpoints kept,
-    QuestionIds questions,
-    Fallbacks fallbacks,
-    StepFailures failures
-)
+internal sealed class EffectLedger(SessionSettings settings, StepJournal journal, StepFailures failures)
 {
     private readonly Lock gate = new();
     private Dictionary<string, EffectState> states = new(StringComparer.Ordinal);
-    private bool resumed;
 
     /// <summary>When this process took up the step. A previous owner has stopped waiting for its calls by then.</summary>
     public DateTimeOffset BegunAt { get; private set; }
@@ -49,10 +40,10 @@ internal sealed class EffectLedger(
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         var records = await journal.LoadAsync(cancellationToken);
-        (resumed, BegunAt) = (true, journal.Now);
+        BegunAt = journal.Now;
         if (records.FirstOrDefault(record => !CanContinue(record.Definition ?? "")) is { } other)
         {
-            throw new SuspendSignal(new Wait.CompatibleWorker(null, other.Definition ?? ""));
+            throw new SuspendSignal(new Wait.CompatibleWorker(null, HistoryWriter.WithoutSuffix(other.Definition ?? "")));
         }
 
         lock (gate)
@@ -65,23 +56,13 @@ internal sealed class EffectLedger(
             Prompts?.Committed(record);
         }
 
-        values.Replay(records);
-        kept.Replay(records);
-        questions.Replay(records);
-        fallbacks.Replay(records);
         Resumed = records;
     }
 
     private bool CanContinue(string definition) =>
         definition == settings.Definition
         || settings.ContinuesFrom.Contains(definition)
-        || (
-            definition.EndsWith(HistoryWriter.DefinitionSuffix, StringComparison.Ordinal)
-            && CanContinue(definition[..^HistoryWriter.DefinitionSuffix.Length])
-        );
-
-    /// <summary>Whether the attempt has read the journal. The first attempt of a step has nothing to read.</summary>
-    public bool IsResumed => resumed;
+        || (HistoryWriter.WithoutSuffix(definition) is var plain && plain != definition && CanContinue(plain));
 
     /// <summary>The effects that fit a condition, in the order of their first calls.</summary>
     public IReadOnlyList<EffectState> Where(Func<EffectState, bool> condition)
@@ -185,12 +166,7 @@ internal sealed class EffectLedger(
     /// <summary>Reloads an effect that has an unseen record, from an earlier owner or from an unacknowledged commit of this process.</summary>
     private async Task<EffectState> ReadAgainAsync(EffectIntent intent)
     {
-        if (!resumed)
-        {
-            // This only looked like a first attempt, because its earlier claim has been deleted.
-            await ResumeAsync(CancellationToken.None);
-        }
-        else if (EffectHistory.Of(await journal.LoadAsync(CancellationToken.None)).GetValueOrDefault(intent.Key) is { } state)
+        if (EffectHistory.Of(await journal.LoadAsync(CancellationToken.None)).GetValueOrDefault(intent.Key) is { } state)
         {
             lock (gate)
             {

@@ -3,27 +3,28 @@ using System.Text.Json;
 
 namespace Coordination.Workers;
 
-// Strict replay: every call passes through the step's history.
+// Every call passes through the step's history.
 internal sealed partial class EffectSession : IStepCommands
 {
-    private Dictionary<int, ReceiveCall> receives = [];
+    private readonly HashSet<string> divergences = new(StringComparer.Ordinal);
 
-    /// <summary>Null if the step was begun without strict replay.</summary>
-    public StepScheduler? Scheduler => journal.Scheduler;
+    /// <inheritdoc cref="StepJournal.Scheduler"/>
+    public StepScheduler Scheduler => journal.Scheduler;
+
+    /// <inheritdoc cref="StepJournal.Legacy"/>
+    public LegacyJournal? Legacy => journal.Legacy;
 
     /// <summary>Lets the next attempt make the calls again that caused this one to fail.</summary>
     public void RetryAfter(Exception? error)
     {
-        if (Scheduler is { } scheduler)
+        lock (Scheduler.Gate)
         {
-            lock (scheduler.Gate)
-            {
-                scheduler.Root.RetryAfter(error);
-            }
+            Scheduler.Root.RetryAfter(error);
         }
-        else if (error is not null)
+
+        if (error is not null)
         {
-            Fallbacks.Revoke(error);
+            Legacy?.Fallbacks.Revoke(error);
         }
     }
 
@@ -42,7 +43,7 @@ internal sealed partial class EffectSession : IStepCommands
         CancellationToken cancellationToken
     )
     {
-        var flow = Scheduler!.Current;
+        var flow = Scheduler.Current;
         if (flow.TimeLimit.CanBeCanceled)
         {
             // The link needs no disposal, because the limit's token does not outlive the execution.
@@ -86,21 +87,15 @@ internal sealed partial class EffectSession : IStepCommands
     public Task SleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken) =>
         ScheduleAsync(
             new Request(RequestKind.Sleep, isTimeLimit ? "limit" : "sleep"),
-            added => added with { Value = $"{journal.Now + duration:O}" },
+            added => added with { Value = EndOfSleep(duration) },
             async call =>
             {
                 var end = DateTimeOffset.Parse(call.Request.Value!, CultureInfo.InvariantCulture);
                 call.IsTimeLimit = isTimeLimit;
-                if (!call.IsKnown)
-                {
-                    // The monitor reads this record.
-                    journal.AddLater(journal.Decision(TakenValues.SleepEnd, call.Request.Value!));
-                }
-
                 if (call.Recorded is null)
                 {
                     call.Token.ThrowIfCancellationRequested();
-                    await SleepUntilAsync(end, call.Token);
+                    await SuspendableAsync(() => new Sleeps(journal, Suspension, settings.Time).UntilAsync(end, settings.Stop, call.Token));
                 }
 
                 return call.At = end;
@@ -119,6 +114,12 @@ internal sealed partial class EffectSession : IStepCommands
                 Forms = [],
             };
 
+    private string EndOfSleep(TimeSpan duration)
+    {
+        var end = $"{journal.Now + duration:O}";
+        return Legacy?.Values.Take(TakenValues.SleepEnd, () => end) ?? end;
+    }
+
     private async Task<T> RunAsync<T>(PendingCall call, Func<PendingCall, Task<T>> run)
     {
         if (call.Request.Key is { } key && Find(key) is { } known)
@@ -126,7 +127,7 @@ internal sealed partial class EffectSession : IStepCommands
             replay.Requested(key);
             if (known.Status is EffectStatus.Succeeded or EffectStatus.Failed)
             {
-                Scheduler!.Republish(key);
+                Scheduler.Republish(key);
             }
         }
 
@@ -136,7 +137,7 @@ internal sealed partial class EffectSession : IStepCommands
         )
         {
             // A limit that passed during the suspension withdraws the effect before it starts.
-            var scope = Scheduler!.Current.Scope;
+            var scope = Scheduler.Current.Scope;
             await scope.TurnAsync(call, journal.Now);
             scope.YieldTurn(call);
         }
@@ -159,11 +160,10 @@ internal sealed partial class EffectSession : IStepCommands
     /// <summary>A step keeps the kind of replay with which it was begun.</summary>
     private void StartHistory()
     {
-        if (Scheduler is not null || !(Resumed.Count == 0 ? settings.StrictReplay : Resumed.Any(HistoryWriter.HasHistory)))
-        {
-            return;
-        }
-
+        var legacy =
+            Resumed.Count > 0 && !Resumed.Any(HistoryWriter.HasHistory)
+                ? new LegacyJournal(Resumed, journal, Suspension, settings.Time)
+                : null;
         receives = ReceiveCall.AllOf(Resumed).ToDictionary(call => call.Number);
         var scheduler = new StepScheduler(
             new SchedulerSettings
@@ -176,49 +176,37 @@ internal sealed partial class EffectSession : IStepCommands
                 Now = () => journal.Now,
                 PatienceEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
+                ReportDivergence = ReportDivergence,
+                MayHaveActed = request =>
+                    request.Kind is not (RequestKind.Effect or RequestKind.Read)
+                    || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },
                 IsOffline = settings.Offline is not null,
+                IsStrict = settings.StrictReplay && legacy is null,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,
             },
             HistoryWriter.Read(Resumed)
         );
-        journal.Use(scheduler);
-        Kept.History = new CheckpointHistory(this, scheduler, journal, settings.Logger);
-        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models))
+        journal.Use(scheduler, legacy);
+        Kept = new Checkpoints(this, journal, legacy is null ? new CheckpointHistory(this, scheduler, journal, settings.Logger) : null);
+        foreach (var model in scheduler.History.Named(RequestKind.Model, StopScopes.Models).Where(state => !state.IsWithdrawn))
         {
-            ModelKeys.Take(model.Request.Key!);
+            ModelKeys.Reserve(model.Request.Key!);
         }
     }
 
-    private Task<RunMessage<T>?> ScheduleReceiveAsync<T>(
-        string name,
-        string? key,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken
-    ) =>
-        ScheduleAsync(
-            new Request(RequestKind.Message, name, key is null ? null : Digest.Of(key)),
-            allocate: null,
-            call =>
+    private void ReportDivergence(string difference)
+    {
+        lock (Scheduler.Gate)
+        {
+            if (!divergences.Add(difference))
             {
-                ReceiveCall? receive;
-                lock (Scheduler!.Gate)
-                {
-                    if (!receives.TryGetValue(call.Request.Number, out receive))
-                    {
-                        ReceiveCalls.ThrowIfTooMany(receives.Count);
-                        receives[call.Request.Number] = receive = new ReceiveCall
-                        {
-                            Number = call.Request.Number,
-                            Position = new(name, Scope: null, After: 0),
-                            Branch = "",
-                        };
-                    }
-                }
+                return;
+            }
+        }
 
-                return Mailbox.ReceiveInTurnAsync<T>(call, receive, timeout);
-            },
-            cancellationToken
-        );
+        settings.Logger.ReplayDiverged(difference);
+        journal.AddLater(journal.Decision(JournalKind.DivergenceTool, difference));
+    }
 }

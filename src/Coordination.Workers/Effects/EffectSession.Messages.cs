@@ -3,23 +3,19 @@ namespace Coordination.Workers;
 // The messages that the step receives and sends.
 internal sealed partial class EffectSession
 {
-    private Mailbox? mailbox;
-
-    private Mailbox Mailbox =>
-        LazyInitializer.EnsureInitialized(
-            ref mailbox,
-            () => new Mailbox(settings, journal, Suspension, new ReceiveCalls(ledger.Resumed, Values, settings.Time))
-        );
+    private readonly Mailbox mailbox;
+    private Dictionary<int, ReceiveCall> receives = [];
 
     /// <summary>Messages that the step received earlier and that this attempt has not, because the agent took another path.</summary>
     public IEnumerable<string> ForgottenMessages =>
-        Scheduler is null && ledger.Resumed.Any(ReceiveCall.IsRecord)
-            ? Mailbox
-                .Calls.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
-                .Select(call => $"message {call.Name} ({call.Message!.Value.Id})")
-            : [];
+        (
+            Legacy?.Receives.LeftOut.Where(call => call.Effect is null || !replay.WasRequested(call.Effect))
+            ?? Scheduler.Unrequested(RequestKind.Message).Select(state => receives.GetValueOrDefault(state.Number))
+        )
+            .Where(call => call?.Message is not null)
+            .Select(call => $"message {call!.Name} ({call.Message!.Value.Id})");
 
-    /// <inheritdoc cref="ReceiveCalls.NextAsync"/>
+    /// <inheritdoc cref="Mailbox.ReceiveAsync"/>
     public Task<RunMessage<T>?> ReceiveAsync<T>(string name, string? key, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         if (IsVote)
@@ -27,21 +23,48 @@ internal sealed partial class EffectSession
             throw new InvalidOperationException("A vote belongs to no run, so it cannot receive messages.");
         }
 
-        if (Scheduler is not null)
-        {
-            return ScheduleReceiveAsync<T>(name, key, timeout, cancellationToken);
-        }
-
-        var call = Mailbox.Calls.NextAsync(name, key);
-        return SuspendableAsync(() => Mailbox.ReceiveAsync<T>(call, timeout, cancellationToken));
+        var matching = Legacy?.Receives.NextAsync(name, key);
+        return ScheduleAsync(
+            new Request(RequestKind.Message, name, key is null ? null : Digest.Of(key)),
+            allocate: null,
+            async call =>
+                matching is null
+                    ? await mailbox.ReceiveAsync<T>(call, ReceiveOf(call.Request), timeout)
+                    : await mailbox.ReceiveWithoutHistoryAsync<T>(call, await matching, timeout),
+            cancellationToken
+        );
     }
 
-    /// <summary>Returns the id of a message that the step is about to send: the agent's own, or one that a replay gets again.</summary>
+    /// <summary>Returns the id of a message that the step is about to send: the given one, or else one that a replay without a history gets again.</summary>
     public string MessageId(string? given)
     {
         // A suspended attempt records no new id, and may be on a path that it reached only by swallowing the suspension.
         Suspension.ThrowIfRaised();
         journal.ThrowIfLost();
-        return given ?? (EffectScope.Current is { } effect ? $"{effect.Key}-{Mailbox.Calls.Count("sent")}" : $"{Values.NewId()}");
+        return given
+            ?? (
+                EffectScope.Current is { } effect && Legacy is { } legacy
+                    ? $"{effect.Key}-{legacy.Receives.Count("sent")}"
+                    : $"{Values.NewId()}"
+            );
+    }
+
+    private ReceiveCall ReceiveOf(Request request)
+    {
+        lock (Scheduler.Gate)
+        {
+            if (receives.TryGetValue(request.Number, out var known))
+            {
+                return known;
+            }
+
+            Mailbox.ThrowIfTooMany(receives.Count);
+            return receives[request.Number] = new ReceiveCall
+            {
+                Number = request.Number,
+                Position = new(request.Name, Scope: null, After: 0),
+                Branch = "",
+            };
+        }
     }
 }

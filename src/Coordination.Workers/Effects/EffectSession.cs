@@ -24,14 +24,12 @@ internal sealed partial class EffectSession
         this.settings = settings;
         journal = new StepJournal(settings, records);
         Suspension = new Suspension(settings.Time);
-        Values = new TakenValues(journal, settings.Jitter, Suspension);
-        Fallbacks = new Fallbacks(journal);
-        Failures = new StepFailures(journal, Fallbacks);
+        Values = new TakenValues(journal, settings.Jitter);
+        mailbox = new Mailbox(settings, journal, Suspension);
+        Failures = new StepFailures(journal);
         Swallowed = new SwallowedFailures(Failures);
         Models = new ModelSpending(settings, journal, Failures);
-        Kept = new Checkpoints(journal, Suspension);
-        QuestionIds = new QuestionIds(journal);
-        ledger = new EffectLedger(settings, journal, Values, Kept, QuestionIds, Fallbacks, Failures);
+        ledger = new EffectLedger(settings, journal, Failures);
         ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]))
         {
             IsOffline = settings.Offline is not null,
@@ -45,9 +43,8 @@ internal sealed partial class EffectSession
 
     public SwallowedFailures Swallowed { get; }
 
-    public Fallbacks Fallbacks { get; }
-
-    public QuestionIds QuestionIds { get; }
+    /// <summary>The scheduler's lock guards it.</summary>
+    public RepeatedCalls RepeatedCalls => field ??= new RepeatedCalls(this, Scheduler.History);
 
     public ModelKeys ModelKeys { get; }
 
@@ -57,13 +54,13 @@ internal sealed partial class EffectSession
 
     public TakenValues Values { get; }
 
-    public Checkpoints Kept { get; }
+    public Checkpoints Kept { get; private set; } = null!;
 
     public StepFailures Failures { get; }
 
     public ModelSpending Models { get; }
 
-    /// <summary>False for the first execution of a step, which has no journal to read.</summary>
+    /// <summary>False for the first execution of a step, which has started no child run yet.</summary>
     public bool MayHaveHistory { get; init; } = true;
 
     /// <inheritdoc cref="EffectLedger.HasDoubt"/>
@@ -89,7 +86,6 @@ internal sealed partial class EffectSession
     public async Task EndAsync()
     {
         await underWay.DrainAsync();
-        await (Volatile.Read(ref mailbox)?.CloseAsync() ?? Task.CompletedTask);
         await FlushAsync();
     }
 
@@ -113,18 +109,11 @@ internal sealed partial class EffectSession
     public SuspendSignal ReplayAfterFailure(string key) =>
         new(new Wait.Backoff(Find(key)?.RetryAt ?? journal.Now, Find(key)?.Detail ?? "A streamed call failed."));
 
-    public Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken) =>
-        SuspendableAsync(async () =>
-        {
-            await new Sleeps(journal, Suspension, settings.Epoch, settings.Time).UntilAsync(end, settings.Stop, cancellationToken);
-            return end;
-        });
-
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
         ledger.AsRecorded(
             EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
             {
-                RequestHash = Scheduler is null ? null : ArgumentHash.Of(args),
+                RequestHash = ArgumentHash.Of(args),
             }
         );
 
@@ -136,21 +125,16 @@ internal sealed partial class EffectSession
         CallNotes<T>? notes
     )
     {
-        if (Scheduler is not null)
-        {
-            return ScheduleAsync(
-                intent.Request with
-                {
-                    IsKeyed = true,
-                },
-                added => added with { Key = intent.Key, Value = intent.ArgsHash },
-                pending => RequestAsync(AsRequested(intent, pending.Request), call, probe, notes),
-                CancellationToken.None
-            );
-        }
-
-        Values.Calling(intent.Key);
-        return RequestAsync(intent, call, probe, notes);
+        Legacy?.Values.Calling(intent.Key);
+        return ScheduleAsync(
+            intent.Request with
+            {
+                IsKeyed = true,
+            },
+            added => added with { Key = intent.Key, Value = intent.ArgsHash },
+            pending => RequestAsync(AsRequested(intent, pending.Request), call, probe, notes),
+            CancellationToken.None
+        );
     }
 
     /// <summary>Like <see cref="PerformAsync"/>, for a caller that has scheduled the request itself.</summary>
@@ -186,8 +170,8 @@ internal sealed partial class EffectSession
         Task<EffectState> Execute() => SuspendableAsync(() => ExecuteAsync(intent, call, probe, notes, settings.Stop));
         try
         {
-            Fallbacks.ThrowIfTaken(intent, Failures);
-            var state = await underWay.JoinAsync(intent, () => Suspension.Activity.TrackAsync(intent.Key, Execute));
+            Legacy?.Fallbacks.ThrowIfTaken(intent, Failures);
+            var state = await underWay.JoinAsync(intent, Execute);
             replay.Received(state);
             return await ResultOfAsync<T>(intent, state);
         }
@@ -210,7 +194,7 @@ internal sealed partial class EffectSession
                 || (signal is OperationCanceledException && settings.StopCause() == StopCause.Shutdown)
             )
         {
-            if (signal is SuspendSignal { Wait: var wait } && Scheduler?.Current.Call is not null)
+            if (signal is SuspendSignal { Wait: var wait } && Scheduler.Current.Call is not null)
             {
                 // Parallel branches go on until they wait too, so that the step is suspended with all their waits.
                 await Suspension.IdleAsync(wait, TimeSpan.Zero, CancellationToken.None);
@@ -242,13 +226,6 @@ internal sealed partial class EffectSession
         {
             cancellationToken.ThrowIfCancellationRequested();
             Suspension.ThrowIfRaised();
-            if (intent.Forms.Length > 0)
-            {
-                // An attempt that looked like the first one reads the journal only after it has met a recorded effect.
-                intent = ledger.AsRecorded(intent);
-                replay.Requested(intent.Key);
-            }
-
             var known = ledger.Find(intent.Key);
             var move = EffectRules.Next(known, intent, probe is not null, journal.Now);
             await (settings.Offline?.AdmitAsync(intent, known, move) ?? Task.CompletedTask);
@@ -312,14 +289,7 @@ internal sealed partial class EffectSession
         var json = JsonSerializer.Deserialize<JsonElement>(result);
         return typeof(T) == typeof(JsonElement) ? (T)(object)json
             : json.ValueKind == JsonValueKind.Null ? default!
-            : AgentValue.TryRead<T>(
-                json,
-                $"effects.{intent.Tool.Name}",
-                Scheduler is null ? ReadRules.Strict : ReadRules.Tolerant,
-                out var value,
-                out var problem
-            )
-                ? value!
+            : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Tolerant, out var value, out var problem) ? value!
             : throw problem!;
     }
 

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 
 /// <summary>Stores the history in the journal. New entries join the next commit, and no record is committed before the entries that precede it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never used.")]
-internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal journal, Func<JournalRecord> newRecord)
+internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal journal, Func<string, string, JournalRecord> decision)
 {
     /// <summary>Ends the definition in the records of a step with a history. A worker that does not know it leaves the step to another.</summary>
     public const string DefinitionSuffix = "~history";
@@ -25,6 +25,9 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
     public static bool HasHistory(JournalRecord record) =>
         IsHistory(record) || record.Definition?.EndsWith(DefinitionSuffix, StringComparison.Ordinal) is true;
 
+    public static string WithoutSuffix(string definition) =>
+        definition.EndsWith(DefinitionSuffix, StringComparison.Ordinal) ? definition[..^DefinitionSuffix.Length] : definition;
+
     private static bool IsHistory(JournalRecord record) =>
         record is { Kind: JournalKind.Decision, Key: null, Tool: JournalKind.HistoryTool };
 
@@ -40,6 +43,11 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
         int needed;
         lock (scheduler.Gate)
         {
+            if (records.Count == 0 && scheduler.Unstored is [Completion last] && IsImplied(last))
+            {
+                return AppendResult.Stored;
+            }
+
             needed = stored + scheduler.Unstored.Count;
         }
 
@@ -62,6 +70,13 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
         return records.Count == 0 ? AppendResult.Stored : await journal.AppendAsync(records, change);
     }
 
+    /// <summary>The result of the only open call needs no commit of its own, because a replay finds the outcome and has no other to deliver first.</summary>
+    private bool IsImplied(Completion last) =>
+        last == new Completion(last.Request)
+        && scheduler.History.Find(last.Request)!.Request
+            is { Scope: null, Kind: RequestKind.Effect or RequestKind.Read or RequestKind.Model }
+        && scheduler.History.InScope(null).All(state => !state.Request.IsAwaited || state.Completion is not null);
+
     private async Task<AppendResult> AppendWithHistoryAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
     {
         HistoryEntry[] entries;
@@ -70,8 +85,20 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
             entries = [.. scheduler.Unstored];
         }
 
-        var history = newRecord() with { ArgsHash = $"{stored}", Result = JsonSerializer.SerializeToUtf8Bytes(entries, Json) };
-        var result = await journal.AppendAsync([history, .. records], change);
+        var history = decision(JournalKind.HistoryTool, "") with
+        {
+            ArgsHash = $"{stored}",
+            Result = JsonSerializer.SerializeToUtf8Bytes(entries, Json),
+        };
+        // The journal's view shows each time, id and random number in a record of its own.
+        var values = entries
+            .OfType<Request>()
+            .Select(request => TakenValues.ToolOf(request) is { } tool ? decision(tool, request.Value!) : null)
+            .OfType<JournalRecord>();
+        var result = await journal.AppendAsync(
+            [history with { Definition = history.Definition + DefinitionSuffix }, .. values, .. records],
+            change
+        );
         if (result == AppendResult.Stored)
         {
             lock (scheduler.Gate)

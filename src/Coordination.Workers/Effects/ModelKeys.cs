@@ -16,6 +16,9 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     private readonly Lock gate = new();
     private readonly HashSet<string> taken = new(StringComparer.Ordinal);
 
+    /// <summary>The taken keys that belong to recorded requests which this execution has not made.</summary>
+    private readonly HashSet<string> reserved = new(StringComparer.Ordinal);
+
     /// <summary>The calls that have ended without a response in this attempt. Sending the same prompt to the same model continues such a call.</summary>
     private readonly Dictionary<string, ModelAddress> unanswered = new(StringComparer.Ordinal);
 
@@ -23,7 +26,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     public bool IsOffline { get; init; }
 
     /// <summary>Whether the step was begun by a release that built prompts differently.</summary>
-    public bool HasLegacyCalls => ledger.IsResumed && ledger.Where(IsLegacy).Count > 0;
+    public bool HasLegacyCalls => ledger.Where(IsLegacy).Count > 0;
 
     /// <summary>Whether the journal has answers that this attempt has not asked for, as when its prompts contain the time. Each replay then pays again.</summary>
     public bool HasUnusedAnswers
@@ -34,7 +37,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             {
                 return ledger
                     .Where(call => call.Status == EffectStatus.Succeeded && StopScopes.IsModelCall(call.Tool))
-                    .Any(call => !taken.Contains(call.Key));
+                    .Any(call => IsUnused(call.Key));
             }
         }
     }
@@ -52,7 +55,7 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
                     .Resumed.Reverse()
                     .TakeWhile(record => !Checkpoints.IsCheckpoint(record))
                     .Any(record =>
-                        record is { Model: not null, Key: { } key } && !taken.Contains(key) && ledger.Find(key) is { IntentDetail: null }
+                        record is { Model: not null, Key: { } key } && IsUnused(key) && ledger.Find(key) is { IntentDetail: null }
                     );
             }
         }
@@ -101,11 +104,21 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
     }
 
     /// <summary>Reserves a key that the history has allocated.</summary>
+    public void Reserve(string key)
+    {
+        lock (gate)
+        {
+            taken.Add(key);
+            reserved.Add(key);
+        }
+    }
+
     public void Take(string key)
     {
         lock (gate)
         {
             taken.Add(key);
+            reserved.Remove(key);
         }
     }
 
@@ -118,6 +131,8 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
             unanswered[key.Value] = to;
         }
     }
+
+    private bool IsUnused(string key) => !taken.Contains(key) || reserved.Contains(key);
 
     private IEnumerable<string> Keys(string hash) => Enumerable.Range(1, int.MaxValue - 1).Select(ordinal => keyOf(hash, ordinal));
 

@@ -37,7 +37,7 @@ internal sealed class ReplayGuard(
     public IReadOnlyList<string> Forgotten =>
         [
             .. Unrequested(
-                    journal.Scheduler?.ExcusedKeys(afterRetry: false),
+                    journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: false),
                     effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted
                 )
                 .Take(MaxListed)
@@ -127,7 +127,7 @@ internal sealed class ReplayGuard(
     /// </summary>
     private IReadOnlyList<EffectState> Undecided(EffectIntent intent)
     {
-        var excused = journal.Scheduler?.ExcusedKeys(afterRetry: true);
+        var excused = journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: settings.StrictReplay);
         if (excused is { Count: 0 })
         {
             return [];
@@ -184,20 +184,18 @@ internal sealed class ReplayGuard(
     private static string PrefixOf(IReadOnlyList<EffectState> earlier) =>
         $"{QuestionPrefix}{Digest.Of(string.Concat(earlier.Select(effect => effect.Key).Order(StringComparer.Ordinal)))}:";
 
-    /// <summary>Under strict replay, only the effects that the history has excused can have been left out.</summary>
+    /// <summary>In a step with a history, only the effects that it has excused can have been left out.</summary>
     private IReadOnlyList<EffectState> Unrequested(HashSet<string>? excused, Func<EffectState, bool> condition)
     {
         lock (gate)
         {
-            return !ledger.IsResumed
-                ? []
-                : ledger.Where(effect =>
-                    effect.Class != EffectClass.Pure
-                    && !requested.Contains(effect.Key)
-                    && excused?.Contains(effect.Key) is not false
-                    && condition(effect)
-                    && !received.Any(outer => NestedEffects.IsInside(effect, outer))
-                );
+            return ledger.Where(effect =>
+                effect.Class != EffectClass.Pure
+                && !requested.Contains(effect.Key)
+                && excused?.Contains(effect.Key) is not false
+                && condition(effect)
+                && !received.Any(outer => NestedEffects.IsInside(effect, outer))
+            );
         }
     }
 

@@ -39,9 +39,6 @@ internal sealed record SessionSettings
     /// <summary>When half of the step's timeout has passed, by the database clock; null in a test.</summary>
     public DateTimeOffset? HalfOfTimeout { get; init; }
 
-    /// <summary>Set in a test: advances the clock to the next message of a name, at most to the given time.</summary>
-    public Func<string, DateTimeOffset, CancellationToken, Task>? SkipWaitAsync { get; init; }
-
     /// <inheritdoc cref="AgentOptions.StrictReplay"/>
     public bool StrictReplay { get; init; }
 

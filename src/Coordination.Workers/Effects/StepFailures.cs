@@ -3,7 +3,7 @@ using Coordination.Contracts;
 namespace Coordination.Workers;
 
 /// <summary>Tracks an attempt's failed calls and what the agent has declared missing. A step that conceals a failure cannot complete.</summary>
-internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
+internal sealed class StepFailures(StepJournal journal)
 {
     private const int MostMissing = 20;
     private const string MissingSaid = "missing";
@@ -111,7 +111,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
     {
         lock (gate)
         {
-            fallbacks.Followed(open.Values);
+            journal.Legacy?.Fallbacks.Followed(open.Values);
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
             working.Add(state.Tool);
             if (state.Class != EffectClass.Pure || StopScopes.IsModelCall(state.Tool))
             {
-                fallbacks.Followed(open.Values);
+                journal.Legacy?.Fallbacks.Followed(open.Values);
             }
         }
     }
@@ -133,7 +133,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
     {
         lock (gate)
         {
-            Remove(one => failure is null || IsSame(one, failure)).ForEach(fallbacks.Record);
+            Remove(one => failure is null || IsSame(one, failure)).ForEach(one => journal.Legacy?.Fallbacks.Record(one));
             if (missing.Count < MostMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
@@ -174,7 +174,7 @@ internal sealed class StepFailures(StepJournal journal, Fallbacks fallbacks)
     {
         lock (gate)
         {
-            Remove(one => IsSame(one, failure)).ForEach(fallbacks.Record);
+            Remove(one => IsSame(one, failure)).ForEach(one => journal.Legacy?.Fallbacks.Record(one));
         }
     }
 

@@ -15,12 +15,15 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
     private readonly List<Task> carrying = [];
     private HistoryWriter? history;
 
-    /// <summary>Null unless the step has a history.</summary>
-    public StepScheduler? Scheduler { get; private set; }
+    /// <summary>Is set when the journal has been read, before the agent starts.</summary>
+    public StepScheduler Scheduler { get; private set; } = null!;
 
-    /// <summary>Stores the scheduler's history with every append from now on.</summary>
-    public void Use(StepScheduler scheduler) =>
-        (Scheduler, history) = (scheduler, new HistoryWriter(scheduler, journal, () => Decision(JournalKind.HistoryTool, "")));
+    /// <summary>Null unless a release up to 0.3 began the step.</summary>
+    public LegacyJournal? Legacy { get; private set; }
+
+    /// <summary>Stores the scheduler's history with every append from now on, unless the step was begun without one.</summary>
+    public void Use(StepScheduler scheduler, LegacyJournal? legacy) =>
+        (Scheduler, Legacy, history) = (scheduler, legacy, legacy is null ? new HistoryWriter(scheduler, journal, Decision) : null);
 
     /// <summary>The database clock as this process knows it.</summary>
     public DateTimeOffset Now => journal.Now;
@@ -151,7 +154,11 @@ internal sealed class StepJournal(SessionSettings settings, IEffectJournal journ
             Epoch = settings.Epoch,
             Worker = settings.Worker,
             At = journal.Now,
-            Definition = history is null ? settings.Definition : settings.Definition + HistoryWriter.DefinitionSuffix,
+            // A record that precedes the history must keep older workers away too.
+            Definition =
+                history is not null && Scheduler.History.Length == 0
+                    ? settings.Definition + HistoryWriter.DefinitionSuffix
+                    : settings.Definition,
             TraceId = Activity.Current?.TraceId.ToString(),
         };
 }

@@ -2,136 +2,37 @@ using System.Globalization;
 
 namespace Coordination.Workers;
 
-/// <summary>
-/// The times, ids and random numbers that an agent takes from its context. A later attempt gets the same values in the same order. A replay skips
-/// finished effects and runs parallel branches in another order, so there is more than one sequence. Each effect and each tool call has its own.
-/// Elsewhere a value belongs to the last call that its branch has made through the context.
-/// </summary>
-internal sealed class TakenValues(StepJournal journal, Func<double> random, Suspension suspension)
+/// <summary>The times, ids and random numbers that an agent takes from its context. A replay gets the same values.</summary>
+internal sealed class TakenValues(StepJournal journal, Func<double> random)
 {
-    private const string Time = "now";
-    private const string Id = "id";
-    private const string Number = "random";
+    public const string Time = "now";
+    public const string Id = "id";
+    public const string Number = "random";
     public const string SleepEnd = "sleep";
-    private const string After = "after:";
-    private const string AtStart = After + "start";
 
-    private readonly Lock gate = new();
-    private readonly AsyncLocal<Branch?> branch = new();
-    private readonly HashSet<string> reached = new(StringComparer.Ordinal) { AtStart };
+    /// <summary>Returns the tool under which the journal shows a request's value; null if it does not.</summary>
+    public static string? ToolOf(Request request) =>
+        (request.Kind, request.Name) switch
+        {
+            (RequestKind.Value, nameof(Now)) => Time,
+            (RequestKind.Value, nameof(NewId)) => Id,
+            (RequestKind.Value, nameof(NextRandom)) => Number,
+            (RequestKind.Sleep, _) => SleepEnd,
+            _ => null,
+        };
 
-    /// <summary>The recorded values that this attempt has not taken yet, oldest first. Those of an earlier release have no sequence.</summary>
-    private readonly LinkedList<(string Kind, string? Sequence, string Value)> earlier = [];
+    public DateTimeOffset Now() =>
+        DateTimeOffset.Parse(Take(nameof(Now), () => $"{journal.Now:O}"), CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind);
 
-    /// <summary>Names the last call that the current branch has made.</summary>
-    public string Sequence => branch.Value?.Sequence ?? AtStart;
-
-    public DateTimeOffset Now() => TimeAfter(Time, TimeSpan.Zero);
-
-    public DateTimeOffset EndOfSleep(TimeSpan duration) => TimeAfter(SleepEnd, duration);
-
-    private DateTimeOffset TimeAfter(string kind, TimeSpan delay) =>
-        DateTimeOffset.Parse(
-            Take(kind, () => (journal.Now + delay).ToString("O", CultureInfo.InvariantCulture)),
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.RoundtripKind
-        );
-
-    public Guid NewId() => Guid.Parse(Take(Id, () => Guid.CreateVersion7().ToString("D")));
+    public Guid NewId() => Guid.Parse(Take(nameof(NewId), () => Guid.CreateVersion7().ToString("D")));
 
     public double NextRandom() =>
-        double.Parse(Take(Number, () => random().ToString("R", CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
+        double.Parse(Take(nameof(NextRandom), () => random().ToString("R", CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
 
-    /// <summary>
-    /// Notes a call of the current branch. It must be reached from the agent's code without an <c>async</c> method in between, which would undo the note
-    /// when it returns.
-    /// </summary>
-    public void Calling(string call)
+    private string Take(string name, Func<string> make)
     {
-        branch.Value = new Branch(After + call, branch.Value);
-        lock (gate)
-        {
-            reached.Add(After + call);
-        }
-    }
-
-    /// <summary>Loads the values of earlier attempts, which are returned before any new one.</summary>
-    public void Replay(IEnumerable<JournalRecord> records)
-    {
-        lock (gate)
-        {
-            foreach (
-                var record in records.Where(r => r is { Kind: JournalKind.Decision, Key: null, Tool: Time or Id or Number or SleepEnd })
-            )
-            {
-                earlier.AddLast((record.Tool!, record.ArgsHash, record.Detail ?? ""));
-            }
-        }
-    }
-
-    private string Take(string kind, Func<string> make)
-    {
-        if (journal.Scheduler is { } scheduler)
-        {
-            var name = kind switch
-            {
-                Time => nameof(Now),
-                Id => nameof(NewId),
-                _ => nameof(NextRandom),
-            };
-            return scheduler.Take(new Request(RequestKind.Value, name), added => added with { Value = make() }).Request.Value!;
-        }
-
-        var inside = EffectScope.Current?.Key ?? ToolCall.CurrentId;
-        var sequence = inside ?? Sequence;
-        lock (gate)
-        {
-            if ((Next(kind, one => one is null || one == sequence) ?? (inside is null ? Next(kind, IsLeftOver) : null)) is { } before)
-            {
-                return before;
-            }
-
-            var value = make();
-            if (!suspension.BlocksCaller)
-            {
-                journal.AddLater(journal.Decision(kind, value) with { ArgsHash = sequence });
-            }
-
-            return value;
-        }
-    }
-
-    /// <summary>Matches values of a branch that has made one call more or fewer than before, or changed its arguments. They must still replay.</summary>
-    private bool IsLeftOver(string? sequence)
-    {
-        var calls = branch.Value;
-        while (calls is not null && calls.Sequence != sequence)
-        {
-            calls = calls.Before;
-        }
-
-        return sequence!.StartsWith(After, StringComparison.Ordinal)
-            && (calls is not null || sequence == AtStart || !reached.Contains(sequence));
-    }
-
-    private string? Next(string kind, Func<string?, bool> fits)
-    {
-        for (var node = earlier.First; node is not null; node = node.Next)
-        {
-            if (node.Value.Kind == kind && fits(node.Value.Sequence))
-            {
-                earlier.Remove(node);
-                return node.Value.Value;
-            }
-        }
-
-        return null;
-    }
-
-    private sealed class Branch(string sequence, Branch? before)
-    {
-        public string Sequence => sequence;
-
-        public Branch? Before => before;
+        var request = new Request(RequestKind.Value, name);
+        return journal.Legacy?.Values.Take(ToolOf(request)!, make)
+            ?? journal.Scheduler.Take(request, added => added with { Value = make() }).Request.Value!;
     }
 }

@@ -29,7 +29,7 @@ internal static class AgentInvocation
         {
             if (context.Suspension.Signal is null && !stop.IsCancellationRequested)
             {
-                effects?.Fallbacks.Revoke(error);
+                effects?.Legacy?.Fallbacks.Revoke(error);
             }
 
             await EndAsync(context, effects);
@@ -51,7 +51,6 @@ internal static class AgentInvocation
     /// <summary>Waits for the effects in flight. A suspension then replaces whatever the agent returned or threw.</summary>
     private static async Task EndAsync(StepContext context, EffectSession? effects)
     {
-        context.Suspension.AgentReturned();
         if (effects is not null)
         {
             await effects.EndAsync();

@@ -36,11 +36,11 @@ internal sealed class AttemptRunner(
     public void Start(AgentRegistration agent, StepClaim claim)
     {
         claim = claim with { AgentOwner = agent.Options.Owner };
-        // The time for which stops paused the attempt extends its run's deadline.
-        if (claim.Envelope.Deadline is { } deadline && stops.Stops is { Count: > 0 } known)
+        // The time for which stops paused the attempt extends its run's deadline, and so can a held step.
+        if (claim.Envelope.Deadline is { } deadline)
         {
             var moved =
-                deadline + StopRules.PauseDuration(known, claim.Scopes + claim.PausedScopes, claim.Envelope.SentAt, claim.ClaimedAt);
+                deadline + StopRules.PauseDuration(stops.Stops, claim.Scopes + claim.PausedScopes, claim.Envelope.SentAt, claim.ClaimedAt);
             moved = claim.RunDeadline > moved ? claim.RunDeadline.Value : moved;
             claim = moved == deadline ? claim : claim with { Envelope = claim.Envelope with { Deadline = moved } };
         }

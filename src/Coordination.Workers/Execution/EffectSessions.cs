@@ -76,8 +76,7 @@ internal sealed class EffectSessions(
         )
         {
             // A ballot requests a vote again after an extension, perhaps after its first claim has been deleted.
-            MayHaveHistory =
-                claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand || attempt.Agent.Options.StrictReplay,
+            MayHaveHistory = claim.Epoch > 1 || claim.Command.Attempt > 1 || claim.Command is not ExecuteCommand,
         };
     }
 
@@ -86,6 +85,7 @@ internal sealed class EffectSessions(
         var (runId, stepId) = (attempt.Claim.Command.RunId, attempt.Claim.Command.StepId);
         return new ReplaySettings
         {
+            HasFreeSlot = () => attempt.Agent.Slots.Free > 0,
             SentAt = attempt.Claim.Envelope.SentAt,
             IsTransient = error => FailureClassifier.Classify(error, attempt.Agent.Options).Class != Contracts.FailureClass.Permanent,
             QuietTime = length => quietTimes.Of(runId, stepId, length),

@@ -40,12 +40,13 @@ internal sealed class PausedSteps(ClaimStore claims, KnownStops stops)
     }
 
     /// <summary>
-    /// Adds their runs' current deadlines to the claims, if a stop may have extended these since the commands were sent. A run is also paused while its child runs are.
+    /// Adds their runs' current deadlines to the claims, if a stop or a held step may have extended these since the commands were sent. A run is also paused
+    /// while its child runs are.
     /// </summary>
     public async Task<IReadOnlyList<StepClaim>> InTimeAsync(IReadOnlyList<StepClaim> taken, CancellationToken cancellationToken)
     {
         var known = stops.Stops;
-        if (known.Count == 0 || !taken.Any(claim => StopRules.Since(known, claim.Envelope.SentAt).Any()))
+        if (!taken.Any(claim => IsLimitedByDeadline(claim) || StopRules.Since(known, claim.Envelope.SentAt).Any()))
         {
             return taken;
         }
@@ -64,4 +65,7 @@ internal sealed class PausedSteps(ClaimStore claims, KnownStops stops)
             return taken;
         }
     }
+
+    private static bool IsLimitedByDeadline(StepClaim claim) =>
+        (claim.Envelope.Deadline - claim.ClaimedAt)?.TotalMilliseconds <= claim.Command.TimeoutMs;
 }

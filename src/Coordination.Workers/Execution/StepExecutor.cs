@@ -78,17 +78,12 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         {
             RetryAfterHints.Begin();
             command = await WholeAsync(command, stop);
-            if (effects is { MayHaveHistory: true })
+            if (effects is not null)
             {
                 await effects.ResumeAsync(stop);
                 context.UseHistory(effects);
                 CurrentStep.Value =
-                    effects.Scheduler is not null && CurrentStep.Value is { } current
-                        ? current with
-                        {
-                            History = effects,
-                        }
-                        : CurrentStep.Value;
+                    effects.Legacy is null && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;
             }
 
             await using var scope = scopes.CreateAsyncScope();

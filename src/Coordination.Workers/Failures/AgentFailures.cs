@@ -58,6 +58,9 @@ public sealed class InputRequiredException : Exception
     /// <summary>When the step resumes even without an answer, because it also waits for something else.</summary>
     internal TimeSpan? ResumeAfter { get; set; }
 
+    /// <summary>Whether the run's deadline and the hold limits of its locks pause until the step resumes.</summary>
+    internal bool PausesLimits { get; init; }
+
     /// <summary>The agent's own code asked for the wait, not the library on behalf of an effect.</summary>
     internal bool IsFromAgent { get; init; }
 

@@ -10,6 +10,7 @@ internal static class ArgumentHash
     private static readonly JsonSerializerOptions WithoutDefaults = new(AgentJson.Options)
     {
         MaxDepth = 64,
+        AllowDuplicateProperties = true,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { OmitDefaults } },
     };
 

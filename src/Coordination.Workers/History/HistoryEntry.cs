@@ -25,6 +25,12 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>The checkpoint at which the flow had just continued. A replay that does not skip to it makes the request after it.</summary>
     public int? AfterCheckpoint { get; init; }
 
+    /// <summary>The position at which the flow has left its recorded path; null if it has not. Strict replay does not set it.</summary>
+    public int? Origin { get; init; }
+
+    /// <summary>The recorded request of that path whose position this one takes.</summary>
+    public int? Replaces { get; init; }
+
     /// <summary>The key of the effect whose call made the request; null for the agent's own code.</summary>
     public string? Scope { get; init; }
 
@@ -60,7 +66,7 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     internal (RequestKind, string, string?, string?) Identity => (Kind, Name, Hash, Branch);
 
-    /// <summary>Whether only its place in a flow distinguishes the request from equal ones that have other results.</summary>
+    /// <summary>Whether only its position in a flow distinguishes the request from equal ones that have other results.</summary>
     internal bool IsNameless =>
         Kind is RequestKind.Value or RequestKind.Sleep or RequestKind.RecordRead or RequestKind.Question
         || this is { Kind: RequestKind.Message, Hash: null };
@@ -141,6 +147,12 @@ internal enum AmendmentKind
 
     /// <summary>They match nothing any more: an answer no longer counts, and a change of a shared record is undone.</summary>
     Withdrawn,
+
+    /// <summary>The step was held for their absence, so a replay must make them again even without strict replay.</summary>
+    Required,
+
+    /// <summary>The code before these checkpoints does not reproduce their values, so a replay must skip it.</summary>
+    Pinned,
 }
 
 /// <summary>The text that one try of a call has published, by name.</summary>

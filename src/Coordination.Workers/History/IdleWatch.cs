@@ -10,7 +10,12 @@ internal sealed class IdleWatch(StepScheduler step)
     private static readonly (TimeSpan First, TimeSpan Longest) PollInterval = (TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
 
     private static readonly TimeSpan MaxUnwinding = TimeSpan.FromSeconds(5);
+    private static readonly (TimeSpan InCall, TimeSpan Blocking) MaxQuestionDelay = (
+        TimeSpan.FromMilliseconds(500),
+        TimeSpan.FromSeconds(3)
+    );
 
+    private (PendingCall Call, TimeSpan Due)? urgent;
     private TimeSpan? checkAt;
     private TimeSpan? idleSince;
     private InputRequiredException? question;
@@ -22,8 +27,14 @@ internal sealed class IdleWatch(StepScheduler step)
     public void Check()
     {
         List<(ScopeScheduler Scope, PendingCall Call)> waiting = [];
-        if (Settings.Suspension.IsRaised || !IsIdle(step.Root, waiting))
+        if (Settings.Suspension.IsRaised)
         {
+            return;
+        }
+
+        if (!IsIdle(step.Root, waiting))
+        {
+            CheckUrgentQuestion();
             return;
         }
 
@@ -52,10 +63,19 @@ internal sealed class IdleWatch(StepScheduler step)
         }
     }
 
+    /// <summary>Notes a question that has begun to wait. Inside a call, that call's timeout is running.</summary>
+    public void Asking(PendingCall call)
+    {
+        if (call.Request.Scope is not null || call.IsBlocking)
+        {
+            urgent = (call, step.Elapsed + (call.Request.Scope is null ? MaxQuestionDelay.Blocking : MaxQuestionDelay.InCall));
+        }
+    }
+
     /// <summary>Notes a call that reached the execution after it was suspended as idle.</summary>
     public void LateCall()
     {
-        if (idleSince is { } since && Settings.Replay.LateCall(step.History.Length, step.Elapsed - since))
+        if (idleSince is { } since && Settings.Replay.LateCall(step.History.Progress, step.Elapsed - since))
         {
             question?.ResumeAfter = TimeSpan.Zero;
         }
@@ -79,6 +99,27 @@ internal sealed class IdleWatch(StepScheduler step)
                 }
             }
         }
+    }
+
+    /// <summary>
+    /// Some questions cannot wait until the step is idle, because a call in flight may need the thread that they block or a lock that they hold. The step resumes
+    /// later for the branches that this interrupts.
+    /// </summary>
+    private void CheckUrgentQuestion()
+    {
+        if (urgent is not ({ State: CallState.Waiting }, var due))
+        {
+            return;
+        }
+
+        if (due > step.Elapsed)
+        {
+            _ = CheckAgainAsync(due);
+            return;
+        }
+
+        var calls = step.Scopes.SelectMany(scope => scope.Open).Where(call => call.State == CallState.Waiting);
+        Suspend([.. calls.OrderBy(call => call.Request.Number).Select(call => call.Waiting!.Wait), .. Backoffs()], isIdle: false);
     }
 
     private bool IsIdle(ScopeScheduler scope, List<(ScopeScheduler, PendingCall)> waiting)
@@ -116,7 +157,7 @@ internal sealed class IdleWatch(StepScheduler step)
         }
     }
 
-    private void Suspend(List<Wait> waits)
+    private void Suspend(List<Wait> waits, bool isIdle = true)
     {
         if (waits.OfType<Wait.Answer>().FirstOrDefault() is not { Question: var asked })
         {
@@ -128,7 +169,7 @@ internal sealed class IdleWatch(StepScheduler step)
         var poll = Backoff.After(Math.Min(Settings.Command.Attempt - 1, 30), PollInterval.First, PollInterval.Longest);
         var ends = waits
             .Select(wait => wait.EndsAt - Settings.Now())
-            .Append(waits.Exists(wait => wait is not (Wait.Timed or Wait.Answer)) ? poll : null);
+            .Append(!isIdle || waits.Exists(wait => wait is not (Wait.Timed or Wait.Answer)) ? poll : null);
         (question, asked.ResumeAfter) = (asked, ends.Min());
         Settings.Suspension.RaiseAll([asked]);
     }

@@ -22,6 +22,9 @@ internal sealed record Nondeterminism(string Subject, string Description, params
     /// <summary>A held step replays at these intervals, so it continues by itself after a rollback.</summary>
     private static readonly (TimeSpan First, TimeSpan Longest) RetryInterval = (TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10));
 
+    /// <summary>The difference without any arguments, for the log and the run's mark.</summary>
+    public string Summary { get; private init; } = Description;
+
     /// <summary>Whether a person has given this answer about a subject, or about any subject.</summary>
     public static bool IsAnswered(IReadOnlyDictionary<string, JsonElement> answers, string answer, string? subject = null) =>
         answers.Any(one =>
@@ -50,7 +53,10 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
                 + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.",
             [.. keep, (Continue, "the step goes on without these; they stand, and new effects are made in addition to them")]
-        );
+        )
+        {
+            Summary = $"The replay went on without request {expected.Number}, {Describe(expected with { Arguments = null })}.",
+        };
     }
 
     public static Nondeterminism AfterCheckpoint(string checkpoint, Request skipped) =>
@@ -90,13 +96,14 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             .First(one => !settings.Answers.ContainsKey(one));
         return new InputRequiredException(
             id,
-            $"{text}\nThe step is held, and has made no new call. It continues by itself once a worker with the earlier code replays it. Or answer:"
+            $"{text}\nThe step is held, and has not acted on the difference. It continues by itself once a worker with the earlier code replays it. Or answer:"
                 + string.Concat(ways.Select(way => $"\n\"{way.Answer}\": {way.Consequence}.")),
             new JsonObject { ["type"] = "string", ["enum"] = new JsonArray([.. ways.Select(way => JsonValue.Create(way.Answer))]) },
             openFor: null
         )
         {
             ResumeAfter = Backoff.After(Math.Min(settings.Command.Attempt - 1, 30), RetryInterval.First, RetryInterval.Longest),
+            PausesLimits = settings.IsStrict,
         };
     }
 

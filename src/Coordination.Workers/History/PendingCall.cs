@@ -47,6 +47,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
 
     /// <summary>Whether the call only limits other work, so that it never suspends the step by itself.</summary>
     public bool IsTimeLimit { get; set; }
+
+    /// <summary>Whether the caller blocks its thread until the call ends.</summary>
+    public bool IsBlocking { get; set; }
     public PendingWait? Waiting { get; set; }
 
     /// <summary>Set while the call waits for the turn to take a message.</summary>

@@ -14,22 +14,24 @@ internal sealed class QuietTimes
     private const int MaxSteps = 10_000;
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
-    private readonly ConcurrentDictionary<(Guid, string), (int Length, int WakeUps, TimeSpan Quiet)> steps = new();
+    private readonly ConcurrentDictionary<(Guid, string), (int Progress, int WakeUps, TimeSpan Quiet)> steps = new();
 
     /// <inheritdoc cref="ReplaySettings.QuietTime"/>
-    public TimeSpan Of(Guid runId, string stepId, int length) =>
-        steps.TryGetValue((runId, stepId), out var last) && last.Length == length && last.WakeUps <= MaxWakeUps ? last.Quiet : Shortest;
+    public TimeSpan Of(Guid runId, string stepId, int progress) =>
+        steps.TryGetValue((runId, stepId), out var last) && last.Progress == progress && last.WakeUps <= MaxWakeUps ? last.Quiet : Shortest;
 
     /// <inheritdoc cref="ReplaySettings.LateCall"/>
-    public bool LateCall(Guid runId, string stepId, int length, TimeSpan quiet)
+    public bool LateCall(Guid runId, string stepId, int progress, TimeSpan quiet)
     {
         if (steps.Count >= MaxSteps)
         {
             steps.Clear();
         }
 
-        var wakeUps = steps.TryGetValue((runId, stepId), out var last) && last.Length == length ? last.WakeUps + 1 : 1;
-        steps[(runId, stepId)] = (length, wakeUps, (quiet * 2) + Margin);
+        var wakeUps = steps.TryGetValue((runId, stepId), out var last) && last.Progress == progress ? last.WakeUps + 1 : 1;
+        // A call directly after the suspension comes from the unwinding, and must not double the time at every later wait.
+        quiet -= wakeUps == 1 && quiet > last.Quiet && quiet - last.Quiet < Margin ? last.Quiet : TimeSpan.Zero;
+        steps[(runId, stepId)] = (progress, wakeUps, (quiet * 2) + Margin);
         return wakeUps <= MaxWakeUps;
     }
 }

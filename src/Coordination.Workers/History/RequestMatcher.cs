@@ -6,8 +6,9 @@ namespace Coordination.Workers;
 /// Finds the recorded request that the code of one scope is making again. Equal requests match in their recorded order, first among those that follow the same
 /// request of their flow. A nameless request matches only there. Pure, and not thread safe.
 /// </summary>
-internal sealed class RequestMatcher
+internal sealed partial class RequestMatcher
 {
+    private readonly StepHistory history;
     private readonly List<RequestState> recorded;
     private readonly HashSet<RequestState> unmatched;
     private readonly Dictionary<(int After, Identity), Queue<RequestState>> byPlace = [];
@@ -16,9 +17,10 @@ internal sealed class RequestMatcher
     /// <summary>For each place at which a flow can stand after it has read a checkpoint, the code that the flow skips.</summary>
     private readonly Dictionary<int, SkippedCode> skips = [];
 
-    public RequestMatcher(IEnumerable<RequestState> requests)
+    public RequestMatcher(StepHistory history, string? scope)
     {
-        recorded = [.. requests.Where(state => !state.IsWithdrawn)];
+        this.history = history;
+        recorded = [.. history.InScope(scope).Where(state => !state.IsWithdrawn)];
         unmatched = [.. recorded];
         foreach (var state in recorded)
         {
@@ -34,7 +36,15 @@ internal sealed class RequestMatcher
     public IReadOnlyList<RequestState> Recorded => recorded;
 
     /// <summary>The requests that the code has neither made again nor skipped, oldest first.</summary>
-    public IEnumerable<RequestState> Unmatched => recorded.Where(unmatched.Contains);
+    public IEnumerable<RequestState> Unmatched => unmatched.Where(state => !state.IsWithdrawn).OrderBy(state => state.Number);
+
+    public bool HasUnmatched => unmatched.Count > 0;
+
+    /// <summary>Whether a request of this execution has followed an unrecorded await.</summary>
+    public bool HasLagged { get; private set; }
+
+    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
+    public bool IsStrict { get; init; }
 
     /// <summary>Whether a person has decided that changed prompts and reads get their recorded results.</summary>
     public bool KeepsAnswers { get; init; }
@@ -53,6 +63,7 @@ internal sealed class RequestMatcher
     /// <summary>Returns the recorded request, or null if the request is new.</summary>
     public RequestState? Match(Request request)
     {
+        HasLagged |= request.LagMs > 0;
         var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
         var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
         found ??= First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
@@ -61,7 +72,7 @@ internal sealed class RequestMatcher
             return repeated;
         }
 
-        found ??= request.IsNameless ? null : First(byIdentity.GetValueOrDefault(request.Identity), request);
+        found ??= request.IsNameless ? Inherited(request) : First(byIdentity.GetValueOrDefault(request.Identity), request);
         found ??= KeepsAnswers ? Changed(request) : null;
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
@@ -75,7 +86,7 @@ internal sealed class RequestMatcher
     /// <summary>
     /// Whether a flow can continue at a checkpoint. If not, it continues at the one before, as if its worker had died a moment earlier. That is needed in two cases:
     /// 1. the worker died before it stored what followed, so a new turn's values could not be told from the first turn's;
-    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race.
+    /// 2. the flow ends at the checkpoint beside a parallel one, and would now end at once and win every race. By default, this repeats no unrecorded work.
     /// </summary>
     public bool CanSkip(RequestState read, RequestState checkpoint)
     {
@@ -88,6 +99,7 @@ internal sealed class RequestMatcher
         }
 
         return !IsOfFlow(checkpoint)
+            || (!IsStrict && checkpoint.Request.LagMs > 0)
             || recorded.Exists(state => state.Number > checkpoint.Number && state.Request.IsAwaited && IsOfFlow(state))
             || !recorded.Exists(state =>
                 !IsOfFlow(state)
@@ -163,7 +175,8 @@ internal sealed class RequestMatcher
     {
         var checkpoint = CheckpointAt(request.After);
         var candidates = Unmatched
-            .Where(state => state is { Request.Kind: RequestKind.Read or RequestKind.Model, Completion: not null, IsUnordered: false })
+            .Where(state => state is { Request.Kind: RequestKind.Read or RequestKind.Model, Completion: not null })
+            .Where(state => IsStrict ? !state.IsUnordered : !state.IsReplaced)
             .Where(state => state.Request.After == request.After || state.Request.After == checkpoint)
             .Where(state => (state.Request.Kind, state.Request.Name, state.Request.Branch) == (request.Kind, request.Name, request.Branch))
             .Take(2)

@@ -18,6 +18,15 @@ internal sealed record SchedulerSettings
     public required DateTimeOffset? PatienceEndsAt { get; init; }
     public required CancellationToken Stop { get; init; }
 
+    /// <inheritdoc cref="AgentOptions.StrictReplay"/>
+    public required bool IsStrict { get; init; }
+
+    /// <summary>Logs a difference with which the step goes on, and marks the run.</summary>
+    public required Action<string> ReportDivergence { get; init; }
+
+    /// <summary>False for an effect that is known not to have happened.</summary>
+    public required Func<Request, bool> MayHaveActed { get; init; }
+
     /// <summary>Whether an export is replayed. Nothing is held then, because the recording itself reports the difference.</summary>
     public required bool IsOffline { get; init; }
 
@@ -31,20 +40,23 @@ internal sealed record SchedulerSettings
     public required Func<Request, bool> HasMessage { get; init; }
 }
 
-/// <summary>The times of strict replay. They decide when a step is suspended or held, and never whether it may act.</summary>
+/// <summary>The times of a replay. They decide when a step is suspended or held, and never whether it may act.</summary>
 internal sealed record ReplaySettings
 {
     /// <summary>How long a replay may be quiet without making the next recorded request, in addition to twice that request's recorded lag.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns how long a waiting step must be quiet before it is suspended, given the length of the history with which it resumed.</summary>
+    /// <summary>Returns how long a waiting step must be quiet before it is suspended, given the <see cref="StepHistory.Progress"/> with which it resumed.</summary>
     public Func<int, TimeSpan> QuietTime { get; init; } = _ => QuietTimes.Shortest;
 
-    /// <summary>Hears that a suspended execution made a call after this much quiet, at this length of its history. Returns whether the step resumes at once.</summary>
+    /// <summary>Hears that a suspended execution made a call after this much quiet, at this progress. Returns whether the step resumes at once.</summary>
     public Func<int, TimeSpan, bool> LateCall { get; init; } = (_, _) => false;
 
     /// <summary>Whether the run retries the step after this error.</summary>
     public Func<Exception, bool> IsTransient { get; init; } = _ => false;
+
+    /// <summary>Whether the worker could start another step of the agent.</summary>
+    public Func<bool> HasFreeSlot { get; init; } = () => true;
 
     /// <summary>When the host sent the command, which is the time of the answer that it brings.</summary>
     public DateTimeOffset? SentAt { get; init; }

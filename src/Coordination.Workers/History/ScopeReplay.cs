@@ -4,9 +4,10 @@ namespace Coordination.Workers;
 /// The replay of one scope: which recorded completion is next, and whether the code may start anything new. New entries are stored only once the replay is over,
 /// so a held execution leaves no trace. The scheduler's lock guards it.
 /// </summary>
-internal sealed class ScopeReplay
+internal sealed partial class ScopeReplay
 {
     private readonly StepScheduler step;
+    private readonly DivergenceEvidence evidence;
     private readonly Queue<RequestState> ordered;
     private readonly HashSet<RequestState> undelivered;
 
@@ -21,11 +22,13 @@ internal sealed class ScopeReplay
     public ScopeReplay(StepScheduler step, string? scope)
     {
         this.step = step;
-        Matcher = new RequestMatcher(step.History.InScope(scope))
+        Matcher = new RequestMatcher(step.History, scope)
         {
+            IsStrict = step.Settings.IsStrict,
             KeepsAnswers = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.KeepAnswers),
             IgnoresSkipped = Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, Nondeterminism.CheckpointSubject),
         };
+        evidence = new DivergenceEvidence(step.History, Matcher, scope, step.Settings);
         ordered = new(
             Matcher.Recorded.Where(state => state is { Completion: not null, IsUnordered: false }).OrderBy(state => state.Position)
         );
@@ -159,7 +162,7 @@ internal sealed class ScopeReplay
     }
 
     /// <summary>
-    /// Handles a replay that does not make the next recorded request. First, later completions may overtake that one's. If the replay stalls again, it may go on
+    /// Handles a replay that does not make the next recorded request. First, later completions may overtake that one's. If a strict replay stalls again, it may go on
     /// only if nothing outside the step depends on the requests that it has left out.
     /// </summary>
     /// <param name="ending">What the agent did, if it makes no new request.</param>
@@ -178,30 +181,43 @@ internal sealed class ScopeReplay
         var (missing, added) = (Matcher.Unmatched.Where(state => !state.IsExcused).ToList(), staged.OfType<Request>().ToList());
         var newActs = added.Where(request => request.IsAct).Select(request => request.Name).ToHashSet(StringComparer.Ordinal);
         var lastTimer = missing.FindLast(state => state.Request.Kind is RequestKind.Sleep or RequestKind.Message)?.Number ?? 0;
-        if (!step.Settings.IsOffline && missing.FindAll(state => IsRequired(state, newActs, lastTimer)) is [_, ..] required)
+        var held = missing.FindAll(state => state.IsRequired);
+        var required = held.Count > 0 ? held : missing.FindAll(state => IsRequired(state, newActs, lastTimer));
+        if (!step.Settings.IsOffline && required.Count > 0)
         {
             var first = missing.Find(state => state.Completion is not null || expected.Contains(state))!.Request;
             var actual = added.Find(request => request.Kind == first.Kind) ?? added.LastOrDefault();
-            var difference = Nondeterminism.Of(
-                first,
-                actual,
-                ending,
-                required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
-            );
-            if (!Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject))
+            actual = added.Find(request => request.Replaces is not null) ?? actual;
+            var difference = DifferenceOf(step.History.Find(actual?.Replaces ?? 0)?.Request ?? first, actual, ending, required);
+            if ((step.Settings.IsStrict || held.Count > 0) && !IsAccepted(difference))
             {
                 return difference;
             }
+
+            step.Settings.ReportDivergence(difference.Summary);
         }
 
         Amend(AmendmentKind.Excused, missing);
         Amend(
             AmendmentKind.Withdrawn,
-            missing.Where(state => state.Request.Kind is RequestKind.Question or RequestKind.RecordRead or RequestKind.RecordChange)
+            missing.Where(state =>
+                !ChecksEvidence && state.Request.Kind is RequestKind.Question or RequestKind.RecordRead or RequestKind.RecordChange
+            )
         );
         expected.Clear();
         return null;
     }
+
+    private Nondeterminism DifferenceOf(Request first, Request? actual, string ending, List<RequestState> required) =>
+        Nondeterminism.Of(
+            first,
+            actual,
+            ending,
+            required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
+        );
+
+    private bool IsAccepted(Nondeterminism difference) =>
+        Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject);
 
     /// <summary>A wait that follows an unrecorded await is expected too, because its event may precede that of a wait which is requested sooner.</summary>
     private bool IsExpected(RequestState state) =>
@@ -210,6 +226,7 @@ internal sealed class ScopeReplay
             state.Request is { IsAct: true } or { Kind: RequestKind.RecordChange } or { IsWait: true, LagMs: > 0 }
             || step.Settings.HasMessage(state.Request)
             || IsAnswered(state)
+            || state.IsRequired
         );
 
     private bool IsRequired(RequestState state, HashSet<string> newActs, int lastTimer) =>

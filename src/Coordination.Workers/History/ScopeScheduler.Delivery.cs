@@ -5,6 +5,7 @@ internal sealed partial class ScopeScheduler
 {
     /// <summary>Code that has blocked for this long is assumed to wait for a result, as with <c>Task.Result</c>.</summary>
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDefaultLag = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The live calls that have ended. Events that happened during a suspension are ordered by their stored times.</summary>
@@ -15,6 +16,9 @@ internal sealed partial class ScopeScheduler
 
     /// <summary>The number of waits that are still finding out whether their event has happened.</summary>
     private int checking;
+
+    /// <summary>The time spent in stalled replays. It does not count as lag, or each replay would wait longer than the one before.</summary>
+    private (TimeSpan Total, TimeSpan Until) stalled;
     private long activeAt;
     private bool isWoken;
     private bool isPolling;
@@ -37,10 +41,17 @@ internal sealed partial class ScopeScheduler
     /// <summary>Marks the call as waiting until the token fires. The task completes when the step is suspended.</summary>
     public async Task WaitAsync(PendingCall call, Wait wait, TimeSpan inPlace, CancellationToken cancellationToken)
     {
-        var waiting = new PendingWait(wait, Step.Elapsed + inPlace);
+        var repeatsCall = !Settings.IsStrict && Interrupts(wait);
+        var until = Step.Elapsed + inPlace;
+        var waiting = new PendingWait(wait, repeatsCall && InMemoryUntil(wait) is var later && later > until ? later : until);
         lock (Step.Gate)
         {
             call.Waiting = waiting;
+            if (wait is Wait.Answer)
+            {
+                Step.Idle.Asking(call);
+            }
+
             SetState(call, CallState.Waiting);
         }
 
@@ -48,6 +59,12 @@ internal sealed partial class ScopeScheduler
         try
         {
             await waiting.Released.Task.WaitAsync(cancellationToken);
+            if (repeatsCall && Settings.Suspension.IsRaised)
+            {
+                Settings.ReportDivergence(
+                    $"The step was suspended inside a call of {Caller!.Call!.Request.Name}, which will run again from its first line."
+                );
+            }
         }
         finally
         {
@@ -85,8 +102,20 @@ internal sealed partial class ScopeScheduler
         Wake();
     }
 
-    /// <summary>Whether the wait is inside a call that a suspension would leave in doubt. Only a question may suspend such a call.</summary>
-    public bool KeepsInMemory(Wait wait) => effect is { MustFinish: true } && wait is { IsAwaited: true } and not Wait.Answer;
+    /// <summary>Under strict replay, only a question may suspend a call that must not be repeated.</summary>
+    public bool KeepsInMemory(Wait wait) => Settings.IsStrict && Interrupts(wait);
+
+    private bool Interrupts(Wait wait) => effect is { MustFinish: true } && wait is { IsAwaited: true } and not Wait.Answer;
+
+    /// <summary>Without strict replay, such a call may use half of its own and of the step's timeout for waits that can end by then.</summary>
+    private TimeSpan InMemoryUntil(Wait wait)
+    {
+        var now = Settings.Now();
+        // The child run may need the slot that its caller occupies.
+        TimeSpan? forSlot = wait is Wait.ChildRuns && !Settings.Replay.HasFreeSlot() ? TimeSpan.FromSeconds(10) : null;
+        var left = ((TimeSpan?[])[forSlot, startedAt + (Timeout / 2) - Step.Elapsed, Settings.PatienceEndsAt - now]).Min()!.Value;
+        return Settings.Replay.SkipTo is not null || (wait is Wait.Timed && wait.EndsAt - now > left) ? TimeSpan.Zero : Step.Elapsed + left;
+    }
 
     /// <summary>Lets a waiting call go on, or ends it with an error. The caller holds the lock.</summary>
     public void Release(PendingCall call, Exception? error = null)
@@ -141,22 +170,22 @@ internal sealed partial class ScopeScheduler
 
     private Action? NextLive()
     {
-        if (unstarted.Count > 0)
+        if (unstarted.Count > 0 && unstarted.Where(Replay.MayStart).ToArray() is [_, ..] calls)
         {
-            PendingCall[] calls = [.. unstarted];
-            unstarted.Clear();
+            unstarted.RemoveAll(calls.ToHashSet().Contains);
             return StartAll(calls);
         }
 
         if (hasReturned)
         {
+            Hold(Replay.UndoChanges(actual: null));
             isClosed = true;
             return Wake;
         }
 
         if (checking > 0 || !ready.TryDequeue(out var call, out _))
         {
-            return null;
+            return unstarted.Count > 0 ? AwaitMissingActs() : null;
         }
 
         if (call.Turn is not { } granted)
@@ -172,8 +201,11 @@ internal sealed partial class ScopeScheduler
     /// <summary>Gives unrecorded work, such as a delay or an HTTP request, time to reach the next recorded request.</summary>
     private Action? AwaitReplay()
     {
-        var excess = Step.Elapsed - ActiveAt - Settings.Replay.Patience;
-        if ((excess < TimeSpan.Zero || excess < Replay.Lag * 2) && !(Settings.Now() > Settings.PatienceEndsAt))
+        var excess = Step.Elapsed - ActiveAt - (Replay.HasDiverged ? PollInterval : Settings.Replay.Patience);
+        if (
+            (excess < TimeSpan.Zero || (excess < Replay.Lag * 2 && (Settings.IsStrict || excess < MaxDefaultLag)))
+            && !(Settings.Now() > Settings.PatienceEndsAt)
+        )
         {
             return Poll();
         }
@@ -182,13 +214,25 @@ internal sealed partial class ScopeScheduler
             !hasReturned ? "waits for another result"
             : thrown is null ? "returns"
             : $"throws {thrown.GetType().Name}";
-        if (Replay.Stalled(ending) is { } difference)
-        {
-            Hold(difference);
-        }
-
+        stalled = (stalled.Total + Step.Elapsed - (ActiveAt > stalled.Until ? ActiveAt : stalled.Until), Step.Elapsed);
+        Hold(Replay.Stalled(ending));
         Wake();
         return null;
+    }
+
+    /// <summary>Holds the step unless a parallel branch can still request the recorded acts whose absence blocks a call.</summary>
+    private Action? AwaitMissingActs()
+    {
+        var isActive =
+            Step.Elapsed - ActiveAt < Settings.Replay.Patience
+            || open.Any(call => call is { State: CallState.Running, Request.Kind: RequestKind.Read or RequestKind.Model });
+        if (isActive && !(Settings.Now() > Settings.PatienceEndsAt))
+        {
+            return Poll();
+        }
+
+        Hold(Replay.Hold(unstarted));
+        return Wake;
     }
 
     private Action? Poll()
@@ -285,7 +329,7 @@ internal sealed partial class ScopeScheduler
             failed[call.Request.Number] = call;
         }
 
-        deliveredAt[call.Request.Number] = Step.Elapsed;
+        deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;
         open.Remove(call);
         return () => RunInline(call, call.Deliver);
     }

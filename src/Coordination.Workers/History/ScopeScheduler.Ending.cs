@@ -151,8 +151,10 @@ internal sealed partial class ScopeScheduler
         }
 
         open.ExceptWith(ended);
-        // An agent that is asked to stop still gets the result of a call that was in flight, and may complete with it.
-        var refused = ended.FindAll(call => IsSuspended || call.State == CallState.Queued);
+        // An agent that is asked to stop still gets the result of a call that was in flight, and may complete with it. By default, so does a suspended one.
+        var refused = ended.FindAll(call =>
+            (IsSuspended && (Settings.IsStrict || Caller is not null || !call.HasCalled)) || call.State == CallState.Queued
+        );
         var refusal = refused.Count == 0 ? null : Refusal();
         refused.ForEach(call => call.Error = refusal);
         return () => ended.ForEach(call => RunInline(call, call.Deliver));

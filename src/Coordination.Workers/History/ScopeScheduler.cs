@@ -45,6 +45,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>Ends the scope's live calls: the attempt's token, or that of an enclosing call that cannot be suspended.</summary>
     public required CancellationToken Stop { get; init; }
 
+    /// <summary>The timeout of the enclosing call.</summary>
+    public TimeSpan Timeout { get; init; }
+
     private SchedulerSettings Settings => Step.Settings;
 
     /// <summary>Whether a suspension is unwinding the scope. A call that cannot be repeated goes on.</summary>
@@ -59,26 +62,36 @@ internal sealed partial class ScopeScheduler
     /// <param name="allocate">Adds the key or the value to a new request.</param>
     public RequestState Take(Flow flow, Request request, Func<Request, Request>? allocate)
     {
-        var tool = ToolCall.CurrentId is var id && id != toolCall ? id : null;
-        var lag = inline.Scope == this ? 0 : 1 + (Step.Elapsed - deliveredAt.GetValueOrDefault(flow.After, startedAt)).TotalMilliseconds;
-        request = request with
+        request = InFlow(flow, request);
+        var recorded = Replay.Match(request);
+        if (!IsUnwinding && Replay.BypassesChange(request, recorded))
         {
-            After = flow.After,
-            Scope = Key,
-            Branch = tool is null ? flow.Branch : flow.Branch + tool,
-            LagMs = (int)lag,
-        };
-        if (Replay.Match(request) is { } recorded)
+            Replay.Amend(AmendmentKind.Withdrawn, recorded is null ? [] : [recorded]);
+            Hold(Replay.UndoChanges(request));
+        }
+        else if (recorded is not null)
         {
             return recorded;
         }
 
         if (!IsUnwinding && Replay.Matcher.Ambiguity is var (checkpoint, skipped))
         {
-            Hold(Nondeterminism.AfterCheckpoint(checkpoint, skipped));
+            var difference = Nondeterminism.AfterCheckpoint(checkpoint, skipped);
+            if (Settings.IsStrict || skipped.Name == nameof(AgentContext.NewId))
+            {
+                Hold(difference);
+            }
+            else
+            {
+                Settings.ReportDivergence(difference.Summary);
+            }
         }
 
-        request = request with { Number = Step.History.LastNumber + 1, AfterCheckpoint = Replay.Matcher.CheckpointAt(flow.After) };
+        request = Replay.Matcher.Locate(request) with
+        {
+            Number = Step.History.LastNumber + 1,
+            AfterCheckpoint = Replay.Matcher.CheckpointAt(flow.After),
+        };
         request = allocate?.Invoke(request) ?? request;
         if (IsUnwinding && !SavesProgress(request))
         {
@@ -87,6 +100,17 @@ internal sealed partial class ScopeScheduler
 
         Replay.Append(request);
         return Step.History.Find(request.Number)!;
+    }
+
+    /// <summary>Returns the request with its position. The caller holds the lock.</summary>
+    public Request InFlow(Flow flow, Request request)
+    {
+        var tool = ToolCall.CurrentId is var id && id != toolCall ? id : null;
+        var lag =
+            inline.Scope == this
+                ? 0
+                : 1 + (Step.Elapsed - stalled.Total - deliveredAt.GetValueOrDefault(flow.After, startedAt)).TotalMilliseconds;
+        return request with { After = flow.After, Scope = Key, Branch = tool is null ? flow.Branch : flow.Branch + tool, LagMs = (int)lag };
     }
 
     /// <summary>Makes an awaited request. Its task never completes synchronously unless the scope is unwinding.</summary>
@@ -149,7 +173,7 @@ internal sealed partial class ScopeScheduler
         {
             Replay.Add(call);
         }
-        else if (!Replay.IsOver || unstarted.Count > 0)
+        else if (!Replay.IsOver || unstarted.Count > 0 || !Replay.MayStart(call))
         {
             unstarted.Add(call);
         }
@@ -187,9 +211,12 @@ internal sealed partial class ScopeScheduler
             );
     }
 
-    private void Hold(Nondeterminism difference)
+    private void Hold(Nondeterminism? difference)
     {
-        var signal = Settings.Suspension.Raise(difference.ToSignal(Settings));
-        effect?.Suspend(signal);
+        if (difference is not null)
+        {
+            var signal = Settings.Suspension.Raise(difference.ToSignal(Settings));
+            effect?.Suspend(signal);
+        }
     }
 }

@@ -17,6 +17,13 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
 
     /// <summary>The number of the step's last request at the time of the completion.</summary>
     public int CompletedAfter { get; set; }
+
+    /// <summary>The same for the first delivery of the completion.</summary>
+    public int? FirstCompletedAfter { get; set; }
+    public RequestState? ReplacedBy { get; set; }
+    public bool IsReplaced => ReplacedBy is { IsWithdrawn: false };
+    public bool IsPinned { get; set; }
+    public bool IsRequired { get; set; }
     public bool IsUnordered { get; set; }
     public bool FollowsRetry { get; set; }
     public bool IsExcused { get; set; }
@@ -33,6 +40,9 @@ internal sealed class StepHistory
 
     /// <summary>The number of entries.</summary>
     public int Length { get; private set; }
+
+    /// <summary>The number of requests, without those that a diverging replay makes anew each time.</summary>
+    public int Progress { get; private set; }
     public int LastNumber { get; private set; }
 
     /// <summary>The last request that may have changed the outside world.</summary>
@@ -62,6 +72,7 @@ internal sealed class StepHistory
                 break;
             case Completion completion when Find(completion.Request) is { } state:
                 (state.Completion, state.Position, state.CompletedAfter, state.IsUnordered) = (completion, Length, LastNumber, false);
+                state.FirstCompletedAfter ??= LastNumber;
                 LastEvent = state.Request.IsWait ? LastNumber : LastEvent;
                 break;
             case Amendment amendment:
@@ -80,7 +91,13 @@ internal sealed class StepHistory
         state.Completion = kind == AmendmentKind.Retry ? null : state.Completion;
         state.FollowsRetry |= kind == AmendmentKind.FollowsRetry;
         state.IsUnordered |= kind == AmendmentKind.Unordered;
-        state.IsExcused |= kind == AmendmentKind.Excused;
+        (state.IsExcused, state.IsRequired) = kind switch
+        {
+            AmendmentKind.Excused => (true, false),
+            AmendmentKind.Required => (false, true),
+            _ => (state.IsExcused, state.IsRequired),
+        };
+        state.IsPinned |= kind == AmendmentKind.Pinned;
         state.IsWithdrawn |= kind == AmendmentKind.Withdrawn;
     }
 
@@ -89,6 +106,8 @@ internal sealed class StepHistory
         var reads = Find(request.After)?.CheckpointReads ?? [];
         var state = new RequestState(request, request.Kind == RequestKind.CheckpointRead ? reads.Add(request.Number) : reads);
         requests[request.Number] = state;
+        Find(request.Replaces ?? 0)?.ReplacedBy = state;
+        Progress += request.Origin is null || request.IsAct ? 1 : 0;
         LastNumber = Math.Max(LastNumber, request.Number);
         byScope.GetOrAdd(request.Scope ?? "").Add(state);
         byName.GetOrAdd((request.Kind, request.Name)).Add(state);

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>One execution of a step under strict replay (decision 32). It holds the history, and passes each call to the scheduler of the caller's scope.</summary>
+/// <summary>One execution of a step (decision 32). It holds the history, and passes each call to the scheduler of the caller's scope.</summary>
 internal sealed class StepScheduler
 {
     private readonly long startedAt;
@@ -21,7 +21,7 @@ internal sealed class StepScheduler
             }
         }
 
-        Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Length) };
+        Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Progress) };
         Root = new ScopeScheduler(this, caller: null) { Stop = settings.Stop };
         settings.Suspension.Scheduler = (wait, inPlace, token) => Current.Scope.WaitAsync(Current.Call!, wait, inPlace, token);
         settings.Suspension.Raised = WakeAll;
@@ -69,9 +69,20 @@ internal sealed class StepScheduler
             return
             [
                 .. History
-                    .Excused.Where(state => state.Request.Kind == RequestKind.Effect && (state.FollowsRetry || !afterRetry))
+                    .Excused.Where(state => state.Request.Scope is not null)
+                    .Concat(Root.Replay.Matcher.Unmatched)
+                    .Where(state => state.Request.Kind == RequestKind.Effect && (state.FollowsRetry || !afterRetry))
                     .Select(state => state.Request.Key!),
             ];
+        }
+    }
+
+    /// <summary>Returns the recorded requests of the agent's own code that this execution has neither made again nor skipped.</summary>
+    public List<RequestState> Unrequested(RequestKind kind)
+    {
+        lock (Gate)
+        {
+            return [.. Root.Replay.Matcher.Unmatched.Where(state => state.Request.Kind == kind)];
         }
     }
 
@@ -101,7 +112,7 @@ internal sealed class StepScheduler
     }
 
     /// <summary>Executes one try of an effect's call as a scope of its own, which a replay either skips or repeats as a whole.</summary>
-    public async Task<T> InScopeAsync<T>(Func<Task<T>> body, CancellationToken timeout)
+    public async Task<T> InScopeAsync<T>(Func<Task<T>> body, TimeSpan limit, CancellationToken timeout)
     {
         // The caller's thread belongs to the enclosing scope, which a blocking call must not hold up.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -110,7 +121,11 @@ internal sealed class StepScheduler
         lock (Gate)
         {
             caller.Call!.HasCalled = true;
-            bodies[caller.Call] = scope = new ScopeScheduler(this, caller) { Stop = effect.IsRepeatable ? caller.Scope.Stop : timeout };
+            bodies[caller.Call] = scope = new ScopeScheduler(this, caller)
+            {
+                Stop = effect.IsRepeatable ? caller.Scope.Stop : timeout,
+                Timeout = limit,
+            };
         }
 
         try

@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 /// it can do something about, with another argument or another tool. Any other failure is thrown, because every further turn would pay for the whole
 /// context again.
 /// </summary>
-internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session, RepeatedReads reads)
+internal sealed class EffectFunction(AIFunction inner, EffectTool tool, DecisionToken? decision, EffectSession session)
     : DelegatingAIFunction(inner)
 {
     public const string NotRepeated =
@@ -42,19 +42,24 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         try
         {
             var first = FirstIntent(arguments);
-            var intent = IsRepeatable && session.Scheduler is null ? Repeated(first, call) : first;
+            var intent = IsRepeatable && session.Legacy is not null ? Repeated(first, call) : first;
             if (session.Find(intent.Key) is null && ToolArguments.Problem(InnerFunction, arguments) is { } problem)
             {
                 return new ToolFailure(ReasonCode.ContractInvalid, problem);
             }
 
-            if (session.Scheduler is { } scheduler)
+            if (session.Legacy is not { Reads: var reads })
             {
-                return await ScheduleAsync(scheduler, first with { TargetCheck = TargetCheck }, arguments, call);
+                return await ScheduleAsync(session.Scheduler, first with { TargetCheck = TargetCheck }, arguments, call);
             }
 
-            session.Values.Calling(intent.Key);
-            var result = await PerformAsync(intent with { TargetCheck = TargetCheck }, arguments);
+            session.Legacy.Values.Calling(intent.Key);
+            var result = await session.ScheduleAsync(
+                intent.Request,
+                added => added with { Key = intent.Key },
+                _ => PerformAsync(intent with { TargetCheck = TargetCheck }, arguments),
+                CancellationToken.None
+            );
             if (call is null || (!IsRepeatable && WhenDuplicate is null))
             {
                 return result;
@@ -82,7 +87,10 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <summary>Whether the step's history has a finished call with this scope, which no approval can repeat. The answer is recorded.</summary>
     public bool HasUsedScope(AIFunctionArguments arguments)
     {
-        if (session.Scheduler is not { } scheduler || tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent })
+        if (
+            session is not { Legacy: null, Scheduler: var scheduler }
+            || tool is { Scope.Count: 0 } or { Class: EffectClass.Pure or EffectClass.Idempotent }
+        )
         {
             return false;
         }
@@ -111,12 +119,12 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
         var isApprovedAgain = tool.Scope.Count == 0 && call is not null && ApprovedCall.Value == call;
         return session.ScheduleAsync(
             first.Request,
-            added => Repeated().Allocate(added, first, call, isApprovedAgain),
+            added => session.RepeatedCalls.Allocate(added, first, call, isApprovedAgain, isUndeclared: UndeclaredRepetition is not null),
             async pending =>
             {
                 lock (scheduler.Gate)
                 {
-                    Repeated().Seen(pending.Request, first, call);
+                    session.RepeatedCalls.Seen(pending.Request, first, call);
                 }
 
                 var result = await PerformAsync(session.AsRequested(first, pending.Request), arguments);
@@ -128,8 +136,6 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
             },
             CancellationToken.None
         );
-
-        RepeatedCalls Repeated() => reads.InHistory ??= new RepeatedCalls(session, scheduler.History);
     }
 
     private EffectIntent FirstIntent(AIFunctionArguments arguments)
@@ -141,7 +147,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
 
     /// <summary>An earlier release answered a repeated read with its first result, and the prompts of a step that it began contain that.</summary>
     private EffectIntent Repeated(EffectIntent first, FunctionInvocationContext? call) =>
-        call is not null && reads.Before(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
+        call is not null && session.Legacy!.Reads.Before(first.Key, call) is > 0 and var repetition && !session.ModelKeys.HasLegacyCalls
             ? session.KeyedByArguments(first, repetition)
             : first;
 

@@ -19,7 +19,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
-        session.Values.Calling(PromptHash.OfLastText(prompt));
+        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
         return AnswerAsync(prompt, options, stream: null, cancellationToken);
     }
 
@@ -63,7 +63,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     )
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
-        session.Values.Calling(PromptHash.OfLastText(prompt));
+        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
         var stream = new AnswerStream();
         // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
         var isLive = InnerClient.GetService<CheckedChatClient>() is null && EffectScope.Current is not { MustFinish: true };

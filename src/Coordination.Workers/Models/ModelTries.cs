@@ -32,25 +32,25 @@ internal sealed class ModelTries(
         var basic = PromptHash.Basic(prompt, options);
         var hashes = session.ModelKeys.Candidates(PromptHash.Of(basic, options));
         var parts = new Lazy<PromptPart[]>(() => PromptHash.Parts(basic, options));
-        if (session.Scheduler is null)
-        {
-            var recorded = TakeRecorded();
-            var legacy = recorded is null ? TakeLegacy(legacyFormat, usable[0].To) : null;
-            var key = recorded ?? legacy ?? session.ModelKeys.TakeNew(hashes[0]);
-            return (await TryEachAsync(key, usable, cause, parts, cancellationToken), legacy is not null);
-        }
-
+        ModelKey? found = null;
+        ModelKey? older = null;
         try
         {
             var response = session.ScheduleAsync(
                 new Request(RequestKind.Model, StopScopes.Models, hashes[0]) { Model = usable[0].To.Model },
-                added => added with { Key = (TakeRecorded() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
+                added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
                 {
                     session.ModelKeys.Take(call.Request.Key!);
                     try
                     {
-                        return await TryEachAsync(new ModelKey(call.Request.Key!, call.Request.Hash!), usable, cause, parts, call.Token);
+                        return await TryEachAsync(
+                            found ?? new ModelKey(call.Request.Key!, call.Request.Hash!),
+                            usable,
+                            cause,
+                            parts,
+                            call.Token
+                        );
                     }
                     catch (OperationCanceledException)
                     {
@@ -65,7 +65,7 @@ internal sealed class ModelTries(
                 Stream?.Replay(seen);
             }
 
-            return (await response, false);
+            return (await response, older is not null);
         }
         catch (EffectFailure failure) when (failure.Key is { } key)
         {
@@ -73,6 +73,8 @@ internal sealed class ModelTries(
             Failed(new ModelKey(key, hashes[0]), usable[^1], failure);
             throw;
         }
+
+        ModelKey? TakeOlder() => older = session.Legacy is null ? null : TakeLegacy(legacyFormat, usable[0].To);
 
         ModelKey? TakeRecorded() =>
             hashes
@@ -187,7 +189,7 @@ internal sealed class ModelTries(
                 Describe = (span, withContent) => ChatSpan.Describe(span, route, sent, options, fresh, withContent),
             },
         };
-        session.Values.Calling(intent.Key);
+        session.Legacy?.Values.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
             async (_, token) => RecordedResponse.Write(fresh = await AskAsync(token)),

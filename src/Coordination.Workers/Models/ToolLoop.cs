@@ -11,22 +11,16 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     private const string Rejected = "A person rejected this call. It was not made.";
 
     private readonly EffectSession session;
-    private readonly RepeatedReads reads;
     private readonly Func<string, IDictionary<string, object?>, Task<int?>> approve;
 
     /// <param name="model">The journaled model.</param>
     /// <param name="session">The attempt's effects.</param>
     /// <param name="reads">The attempt's reads by models.</param>
     /// <param name="approve">Asks a person about a call. Returns its number among equal calls, or null if the person has rejected it.</param>
-    public ToolLoop(
-        IChatClient model,
-        EffectSession session,
-        RepeatedReads reads,
-        Func<string, IDictionary<string, object?>, Task<int?>> approve
-    )
+    public ToolLoop(IChatClient model, EffectSession session, Func<string, IDictionary<string, object?>, Task<int?>> approve)
         : base(model)
     {
-        (this.session, this.reads, this.approve) = (session, reads, approve);
+        (this.session, this.approve) = (session, approve);
         MaximumConsecutiveErrorsPerRequest = 0;
     }
 
@@ -37,7 +31,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
     )
     {
         List<ChatMessage> prompt = [.. messages];
-        session.Values.Calling(PromptHash.OfLastText(prompt));
+        session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
         return base.GetResponseAsync(prompt, WithApprovals(options), cancellationToken);
     }
 
@@ -69,10 +63,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         if (context.Function.GetService<EffectFunction>() is null)
         {
             var tool = new EffectTool(context.Function.Name, EffectClass.Irreversible);
-            context.Function = new EffectFunction(context.Function, tool, decision: null, session, reads)
-            {
-                UndeclaredRepetition = repetition,
-            };
+            context.Function = new EffectFunction(context.Function, tool, decision: null, session) { UndeclaredRepetition = repetition };
         }
 
         return await base.InvokeFunctionAsync(context, cancellationToken);

@@ -258,6 +258,9 @@ internal static partial class WorkerLog
     )]
     public static partial void CheckpointNotUsed(this ILogger logger, string checkpoint, string call);
 
+    [LoggerMessage(3250, LogLevel.Warning, "The step's replay may differ from its history. {Difference}")]
+    public static partial void ReplayDiverged(this ILogger logger, string difference);
+
     [LoggerMessage(
         3248,
         LogLevel.Warning,

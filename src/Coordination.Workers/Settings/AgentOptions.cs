@@ -33,8 +33,8 @@ public sealed class AgentOptions
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>
-    /// Records the order of every call and result, so that a resumed step makes the same decisions and gets the same values, also in races, parallel branches and
-    /// loops with checkpoints. A step whose replay differs is held before it acts. The option applies to steps that begin while it is set.
+    /// Holds a resumed step before it acts whenever its replay differs from its history. By default a step is held only on evidence that the difference is harmful;
+    /// otherwise it goes on, logs a warning and marks its run. Recommended for new agents.
     /// </summary>
     public bool StrictReplay { get; set; }
 

@@ -18,23 +18,15 @@ internal sealed class Suspension(TimeProvider time)
 
     private readonly Lock gate = new();
     private readonly List<Exception> signals = [];
-
-    /// <summary>The waits that the agent awaits now, and those that it awaited when a signal was raised. It may return before these raise their own.</summary>
-    private readonly List<Wait> pending = [];
-    private readonly HashSet<Wait> beside = [];
     private readonly TaskCompletionSource ignored = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long? raisedAt;
     private int lateThrows;
-    private bool agentReturned;
     private bool isRaised;
 
     /// <summary>Completes when the agent keeps running into the signal, as a loop that retries every exception does. Its worker then ends the attempt.</summary>
     public Task Ignored => ignored.Task;
 
-    /// <summary>What the attempt is doing, which decides when a wait that the agent awaits suspends it.</summary>
-    public AttemptActivity Activity { get; } = new(time);
-
-    /// <summary>Replaces <see cref="IdleAsync"/> under strict replay, where the scheduler knows all calls.</summary>
+    /// <summary>Implements <see cref="IdleAsync"/>. An inline agent has no scheduler, and cannot wait.</summary>
     public Func<Wait, TimeSpan, CancellationToken, Task>? Scheduler { get; set; }
 
     /// <summary>Is called when the first signal has been raised.</summary>
@@ -42,9 +34,6 @@ internal sealed class Suspension(TimeProvider time)
 
     /// <summary>Whether a signal has ever been raised.</summary>
     public bool IsRaised => Volatile.Read(ref isRaised);
-
-    /// <summary>Whether the cause of a signal is gone. Only a test, which may use one context for several attempts, can remove a cause.</summary>
-    public Predicate<Exception> HasLapsed { get; set; } = _ => false;
 
     /// <summary>
     /// The signal that ends the attempt; null while it is not suspended. The first one counts, because the agent may have reached a later one only by
@@ -56,17 +45,16 @@ internal sealed class Suspension(TimeProvider time)
         {
             lock (gate)
             {
-                signals.RemoveAll(HasLapsed);
                 var first = signals.Find(IsDoubt) ?? signals.FirstOrDefault();
-                return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(WithOthers(wait)) : first;
+                return first is SuspendSignal { Wait: var wait } ? new SuspendSignal(Earliest(wait)) : first;
             }
         }
     }
 
     /// <summary>Parallel branches may wait for different things. The step resumes when the first of them can go on.</summary>
-    private Wait WithOthers(Wait first)
+    private Wait Earliest(Wait first)
     {
-        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).Concat(beside).ToList();
+        var all = signals.OfType<SuspendSignal>().Select(signal => signal.Wait).ToList();
         if (first.IsAwaited && all.OfType<Wait.ChildRuns>().SelectMany(runs => runs.Names).ToList() is [_, ..] names)
         {
             first = new Wait.ChildRuns([.. names.Distinct().Order(StringComparer.Ordinal)]);
@@ -91,16 +79,9 @@ internal sealed class Suspension(TimeProvider time)
     {
         lock (gate)
         {
-            // The agent has returned without waiting for this, for example the loser of Task.WhenAny.
-            if (agentReturned && signal is SuspendSignal { Wait.IsAwaited: true } && EffectScope.Current is null)
-            {
-                return signal;
-            }
-
             if (signals.Count < MaxSignals)
             {
                 signals.Add(signal);
-                beside.UnionWith(pending);
             }
         }
 
@@ -153,42 +134,11 @@ internal sealed class Suspension(TimeProvider time)
     /// <summary>Has the worker end the attempt without waiting for the agent.</summary>
     public void Abandon() => ignored.TrySetResult();
 
-    public void AgentReturned()
-    {
-        lock (gate)
-        {
-            agentReturned = true;
-        }
-    }
-
     /// <summary>Completes when a wait that the agent awaits should suspend it: the attempt is idle, suspended for another reason, or over.</summary>
     /// <param name="wait">What the agent awaits.</param>
     /// <param name="atLeast">How long it keeps its slot even if the attempt is idle.</param>
     /// <param name="cancellationToken">Fires when the wait has ended.</param>
-    public Task IdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken) =>
-        (Scheduler ?? GuessIdleAsync)(wait, atLeast, cancellationToken);
-
-    private async Task GuessIdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken)
-    {
-        lock (gate)
-        {
-            pending.Add(wait);
-        }
-
-        try
-        {
-            await Activity.IdleAsync(atLeast, () => Volatile.Read(ref agentReturned) || BlocksCaller, cancellationToken);
-        }
-        catch (OperationCanceledException)
-        {
-            lock (gate)
-            {
-                pending.Remove(wait);
-            }
-
-            throw;
-        }
-    }
+    public Task IdleAsync(Wait wait, TimeSpan atLeast, CancellationToken cancellationToken) => Scheduler!(wait, atLeast, cancellationToken);
 
     public static bool IsDoubt(Exception signal) =>
         signal is InputRequiredException question && question.QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal);

@@ -82,7 +82,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
             }
         }
 
-        await (session().Scheduler is null ? Timing.TurnAsync(intent.Key) : Task.CompletedTask);
+        await (session().Legacy is not null ? Timing.TurnAsync(intent.Key) : Task.CompletedTask);
         if (move is not (EffectMove.Call or EffectMove.Probe))
         {
             return;
@@ -143,7 +143,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
 
             started.Add(name);
             if (
-                session().Scheduler?.Current.Call?.IsKnown is not true
+                session().Scheduler.Current.Call?.IsKnown is not true
                 && PlanHash.Of(JsonSerializer.Deserialize<RunPlan>(recorded.Plan, ContractJson.Options)!) != PlanHash.Of(plan)
             )
             {

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Restores as much of a step's timing as its course may depend on: parallel calls end in their recorded order, and a call that its caller cancelled
+/// For an export without a history, restores as much of a step's timing as its course may depend on: parallel calls end in their recorded order, and a call that its caller cancelled
 /// lasts until the caller does so again.
 /// </summary>
 internal sealed class RecordedTiming(IReadOnlyList<RecordedCall> calls, AgentThreads threads)

@@ -25,7 +25,4 @@ public sealed partial class TestAgentContext
             throw refusal;
         }
     }
-
-    private Task SkipWaitAsync(string name, DateTimeOffset until, CancellationToken cancellationToken) =>
-        SleepUntilAsync(journal.Messages.Next(name, until)?.SentAt ?? until, cancellationToken);
 }

@@ -82,7 +82,6 @@ public sealed partial class TestAgentContext
             await stop.CancelAsync();
         }
 
-        Suspension.AgentReturned();
         await Session.EndAsync();
         if (Question is { } question)
         {

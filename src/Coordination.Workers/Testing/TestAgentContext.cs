@@ -18,9 +18,10 @@ public sealed partial class TestAgentContext : AgentContext
     private readonly List<(int? Percent, string? Note)> progress = [];
     private readonly Dictionary<string, RunPlan> called = new(StringComparer.Ordinal);
     private readonly List<string> held = [];
-    private readonly List<DateTimeOffset> sleeping = [];
     private readonly MemoryJournal journal;
-    private readonly Lazy<EffectSession> session;
+    private readonly Lock opening = new();
+    private EffectSession? session;
+    private int epoch;
 
     /// <summary>Creates the first attempt of step <c>step</c> in a fixed run. Override these values with an object initializer.</summary>
     [SetsRequiredMembers]
@@ -37,8 +38,6 @@ public sealed partial class TestAgentContext : AgentContext
         Tenant = "default";
         Logger = NullLogger.Instance;
         this.journal = journal;
-        // Opened at the first effect: an object initializer has set the run and the step by then.
-        session = new Lazy<EffectSession>(() => Open(journal));
     }
 
     /// <summary>Returns a context for the next attempt of the same step, which replays this attempt's effects, reads and model responses. Use it to test that an agent
@@ -90,16 +89,13 @@ public sealed partial class TestAgentContext : AgentContext
             FencingToken = FencingToken + 1,
             Records = Records,
             StrictReplay = StrictReplay,
-            Resumes = true,
         };
         _ = next.Session;
         return next;
     }
 
-    /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>. Each execution then needs its own context, from <see cref="NextAttemptAsync()"/>.</summary>
+    /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>.</summary>
     public bool StrictReplay { get; init; }
-
-    private bool Resumes { get; init; }
 
     /// <summary>What the agent reported, in order.</summary>
     public IReadOnlyList<(int? Percent, string? Note)> Progress => progress;
@@ -177,51 +173,11 @@ public sealed partial class TestAgentContext : AgentContext
             throw Suspension.Raise(SuspendSignal.ForChildRun(name));
         }
 
-        Suspension.Activity.WaitEnded();
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
     /// <summary>The time that sleeps have skipped in this attempt and the earlier ones, in whole seconds. A sleep does not wait in a test: it advances <see cref="AgentContext.Now"/>.</summary>
     public TimeSpan Slept => journal.Skipped;
-
-    private protected override async Task SleepUntilAsync(DateTimeOffset end, CancellationToken cancellationToken)
-    {
-        Suspension.ThrowIfRaised();
-        lock (sleeping)
-        {
-            sleeping.Add(end);
-        }
-
-        try
-        {
-            // Parallel branches start their own sleeps meanwhile, and the earliest ends first.
-            do
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellationToken);
-            } while (!TrySkipTo(end));
-        }
-        finally
-        {
-            lock (sleeping)
-            {
-                sleeping.Remove(end);
-            }
-        }
-    }
-
-    private bool TrySkipTo(DateTimeOffset end)
-    {
-        lock (sleeping)
-        {
-            var isNext = sleeping.Min() == end;
-            if (isNext)
-            {
-                SkipTo(end);
-            }
-
-            return isNext;
-        }
-    }
 
     // Rounding up hides the moments that the test itself has taken since the sleep began.
     private void SkipTo(DateTimeOffset end) =>
@@ -274,7 +230,24 @@ public sealed partial class TestAgentContext : AgentContext
         return Task.CompletedTask;
     }
 
-    internal override EffectSession SessionIfAny => session.Value;
+    /// <summary>Opens the session at its first use, when an object initializer has set the run and the step, and again after a suspension has lapsed.</summary>
+    internal override EffectSession SessionIfAny
+    {
+        get
+        {
+            lock (opening)
+            {
+                if (session is null || (session.Suspension.Signal is { } signal && HasLapsed(signal)))
+                {
+                    // A journal in memory works synchronously.
+                    session?.FlushAsync().GetAwaiter().GetResult();
+                    session = Open(journal);
+                }
+
+                return session;
+            }
+        }
+    }
 
     private EffectSession Open(MemoryJournal records)
     {
@@ -302,8 +275,7 @@ public sealed partial class TestAgentContext : AgentContext
                         SkipTo = SkipTo,
                         ArrivalOf = (name, until) => journal.Messages.Next(name, until)?.SentAt ?? until,
                     },
-                SkipWaitAsync = SkipWaitAsync,
-                Epoch = 1,
+                Epoch = ++epoch,
                 Worker = "test",
                 Deadline = Deadline,
                 Answers = Answers,
@@ -316,14 +288,8 @@ public sealed partial class TestAgentContext : AgentContext
             },
             records
         );
-        if (Resumes || StrictReplay || course is not null)
-        {
-            // A journal in memory loads synchronously.
-            opened.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
-            UseHistory(opened);
-        }
-
-        opened.Suspension.HasLapsed = opened.Scheduler is null ? HasLapsed : _ => false;
+        opened.ResumeAsync(CancellationToken.None).GetAwaiter().GetResult();
+        UseHistory(opened);
         return opened;
     }
 

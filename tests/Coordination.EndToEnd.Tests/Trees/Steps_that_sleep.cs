@@ -35,12 +35,8 @@ public sealed class Steps_that_sleep : IDisposable
                     return job;
                 case "race":
                     var child = context.CallAsync<Job>("child", "sleeper", new Job("ask"), cancellationToken);
-                    // On a busy machine the child run can suspend the first attempt before the sleep has begun.
-                    if (!effects.Contains("late"))
-                    {
-                        effects.Enqueue("late");
-                        await Task.WhenAny(child);
-                    }
+                    // The child run suspends the first execution before the sleep has begun.
+                    await Task.Delay(300, cancellationToken);
                     return new Job(await Task.WhenAny(child, context.SleepAsync(time, cancellationToken)) == child ? "child" : "timeout");
                 case "limit" or "beat":
                     var winner = "child";
@@ -128,7 +124,7 @@ public sealed class Steps_that_sleep : IDisposable
         await client.CancelAsync(asleep, "ana", cancellationToken: Token);
         (await client.WaitAsync(asleep, Soon, Token)).Status.ShouldBe("cancelled");
         (await CountAsync(host, "coord_v1_steps", asleep, "note IS NULL")).ShouldBe(1);
-        effects.ShouldBe(["before 5", "before 3600", "after 5", "late", "timeout 2", "child's work 0", "child 3600"], ignoreOrder: true);
+        effects.ShouldBe(["before 5", "before 3600", "after 5", "timeout 2", "child's work 0", "child 3600"], ignoreOrder: true);
         await host.StopAsync(Token);
     }
 

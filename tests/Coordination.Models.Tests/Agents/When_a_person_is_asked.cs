@@ -115,9 +115,11 @@ public sealed class When_a_person_is_asked
         (await Should.ThrowAsync<InputRequiredException>(TalkAsync(context, first: 5))).Question.ShouldBe("Pay 5?");
 
         answer("approve", true);
-        var second = await Should.ThrowAsync<InputRequiredException>(TalkAsync(await context.NextAttemptAsync(), first: 9000));
+        context = await context.NextAttemptAsync();
+        var second = await Should.ThrowAsync<InputRequiredException>(TalkAsync(context, first: 9000));
 
         (second.QuestionId, second.Question).ShouldBe(("approve#2", "Pay 9000?"));
+        await TalkAsync(await context.NextAttemptAsync("approve#2", false), first: 9000);
         shop.Refunds.ShouldBe([5]);
     }
 

@@ -157,7 +157,7 @@ public sealed class When_an_agent_swallows_a_suspension
     }
 
     [Fact]
-    public async Task A_child_run_inside_an_irreversible_tool_leaves_no_doubt()
+    public async Task A_child_run_that_outlasts_an_irreversible_tool_leaves_no_doubt()
     {
         await using var provider = Shop.Provider(Reply.ToolCall("mail"));
         await using var embedded = await Embedded.StartAsync(agent: options => options.WaitInPlace = TimeSpan.Zero);
@@ -168,11 +168,9 @@ public sealed class When_an_agent_swallows_a_suspension
                 context,
                 provider.Client(WireFormat.Anthropic),
                 [
-                    Shop.Tool(
-                        context,
-                        "mail",
-                        EffectClass.Irreversible,
-                        async () => (await context.CallAsync("check", check)).Status + shop.Pay(1)
+                    context.Tool(
+                        AIFunctionFactory.Create(async () => (await context.CallAsync("check", check)).Status + shop.Pay(1), "mail"),
+                        new EffectTool("mail", EffectClass.Irreversible) { Timeout = TimeSpan.FromSeconds(10) }
                     ),
                 ]
             )

@@ -38,7 +38,6 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
     }
 
     public bool HasCrashed => death.IsCancellationRequested;
-    public bool IsOver => HasCrashed || Suspension.IsRaised;
     public string[] Text => string.Concat(text).Split(';', StringSplitOptions.RemoveEmptyEntries);
     DateTimeOffset IEffectJournal.Now => journal.Now;
 
@@ -50,11 +49,10 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
         CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, null!)
         {
             FlushAsync = Session.FlushAsync,
-            History = Session.Scheduler is null ? null : Session,
+            History = Session.Legacy is null ? Session : null,
         };
         var output = RunAsync(agent);
         await ((Task)output).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Suspension.AgentReturned();
         await Session.EndAsync();
         ThrowIfLost();
         return Suspension.Signal is { } signal ? throw signal : await output;

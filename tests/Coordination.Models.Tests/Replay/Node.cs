@@ -36,6 +36,8 @@ internal enum Op
     Run,
     ForEach,
     ParallelTools,
+    Semaphore,
+    Throttle,
 }
 
 /// <summary>How a program uses awaits that the context does not see.</summary>
@@ -51,6 +53,9 @@ public enum Hops
 
     /// <summary>In unnamed branches.</summary>
     Unnamed,
+
+    /// <summary>In a semaphore or a limited loop that is held across sleeps, and admits other branches in each execution.</summary>
+    Throttled,
 }
 
 /// <summary>A random program over the verbs of <see cref="Workers.AgentContext"/>. <c>N</c> chooses names from a small set, so that they collide.</summary>
@@ -58,6 +63,13 @@ internal sealed record Node(Op Op, int N, Node[] Parts)
 {
     public static Node Draw(Random random, Hops hops, int depth = 3, bool inRace = false)
     {
+        if (hops == Hops.Throttled)
+        {
+            Op[] steps = [Op.Act, Op.Sleep, .. random.GetItems([Op.Act, Op.Sleep, Op.Child, Op.Publish], random.Next(3))];
+            var branch = new Node(Op.Seq, 0, [.. steps.Select(step => new Node(step, 0, []))]);
+            return new Node(random.Next(2) == 0 ? Op.Semaphore : Op.Throttle, random.Next(2), [.. Enumerable.Repeat(branch, 4)]);
+        }
+
         var mayHop = hops == Hops.InRaces || (hops != Hops.None && !inRace);
         Op[] ops =
             depth == 0

@@ -11,10 +11,13 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
 {
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
     private static readonly EffectTool Wrap = new("wrap", EffectClass.Idempotent) { Scope = ["path", "value"] };
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     private readonly AsyncLocal<ConcurrentQueue<Task>> losers = new();
     private readonly Lock counter = new();
+
+    public TimeSpan Hour { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan Backoff { get; init; } = TimeSpan.FromMinutes(10);
+    public string RecordName { get; init; } = "count";
 
     public async Task<string> RunAsync(Node program, string input)
     {
@@ -66,7 +69,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Budget => $"{await context.BudgetLeftAsync()}",
             Op.Receive => (await context.ReceiveAsync<string>(name, Hour))?.Id ?? "",
             Op.Check => (await context.TryReceiveAsync<string>(name))?.Id ?? "",
-            Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { value }),
+            Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { world.Seed, act }),
             Op.Submit => await CurrentStep.OnceAsync(
                 "submission",
                 new { act },
@@ -95,11 +98,14 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 return await LoopAsync(node, path, value);
             case Op.All or Op.Run:
                 return Mix(await Task.WhenAll(indexes.Select(i => node.Op == Op.All ? BranchAsync(i) : Task.Run(() => BranchAsync(i)))));
-            case Op.ForEach:
+            case Op.Semaphore:
+                using (var semaphore = new SemaphoreSlim(1 + node.N))
+                    return Mix(await Task.WhenAll(indexes.Select(i => AdmitAsync(semaphore, () => BranchAsync(i)))));
+            case Op.ForEach or Op.Throttle:
                 var results = new string[node.Parts.Length];
                 await Parallel.ForEachAsync(
                     indexes,
-                    new ParallelOptions { MaxDegreeOfParallelism = results.Length },
+                    new ParallelOptions { MaxDegreeOfParallelism = node.Op == Op.ForEach ? results.Length : Random.Shared.Next(1, 5) },
                     async (i, _) => results[i] = await BranchAsync(i)
                 );
                 return Mix(results);
@@ -117,6 +123,20 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         {
             using var branch = namesBranches ? context.Branch(path + index) : null;
             return await EvalAsync(node.Parts[index], path + index, value);
+        }
+    }
+
+    private static async Task<string> AdmitAsync(SemaphoreSlim semaphore, Func<Task<string>> branch)
+    {
+        await Task.Delay(Random.Shared.Next(1, 10));
+        await semaphore.WaitAsync();
+        try
+        {
+            return await branch();
+        }
+        finally
+        {
+            semaphore.Release();
         }
     }
 
@@ -219,14 +239,14 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     {
         lock (counter)
         {
-            var record = context.Record<int>("count");
+            var record = context.Record<int>(RecordName);
             var count = record.Value + 1;
             record.Set(count);
             return $"count {count}";
         }
     }
 
-    private static TransientFailure Busy() => new("Busy.") { RetryAfter = TimeSpan.FromMinutes(10) };
+    private TransientFailure Busy() => new("Busy.") { RetryAfter = Backoff };
 
     private sealed record Turn(int Number, string Value);
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Models.Tests.Replay;
 
 /// <summary>Drives one random program to its end through suspensions and crashes, and compares what the world saw with <see cref="Reference"/>.</summary>
-internal sealed class Trial(int seed, Hops hops)
+internal sealed class Trial(int seed, Hops hops, bool isStrict)
 {
     private static readonly WorkerMetrics Metrics = new();
 
@@ -72,12 +72,12 @@ internal sealed class Trial(int seed, Hops hops)
     public async Task<string> ReportAsync()
     {
         var history = (await journal.LoadAsync(CancellationToken.None)).Where(record => record.Tool == JournalKind.HistoryTool);
-        var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}.txt");
+        var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}-{isStrict}.txt");
         await File.WriteAllLinesAsync(
             file,
             [.. log, .. history.Select(record => $"{record.Epoch} {Encoding.UTF8.GetString(record.Result!)}")]
         );
-        return $"{hops} {seed}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
+        return $"{hops} {seed}, strict {isStrict}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
     }
 
     private void Check(string output, Execution last)
@@ -119,11 +119,18 @@ internal sealed class Trial(int seed, Hops hops)
                 Input = default,
                 TimeoutMs = 0,
             },
-            StrictReplay = true,
+            StrictReplay = isStrict,
             Replay = () =>
                 new ReplaySettings
                 {
-                    Patience = TimeSpan.FromMilliseconds(300 * (1 + (holds * 3))),
+                    Patience = TimeSpan.FromMilliseconds(
+                        hops switch
+                        {
+                            Hops.Named => 2_000,
+                            Hops.Throttled => 30,
+                            _ => 300 * (1 + (holds * 3)),
+                        }
+                    ),
                     IsTransient = error => StepBackoff.BackoffIn(error) is not null,
                     QuietTime = length => quietTimes.Of(Guid.Empty, "", length),
                     LateCall = (length, quiet) => quietTimes.LateCall(Guid.Empty, "", length, quiet),

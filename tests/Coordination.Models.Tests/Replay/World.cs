@@ -10,6 +10,10 @@ internal sealed class World
     private readonly ConcurrentDictionary<string, bool> refused = new();
     private int values;
 
+    public int Seed { get; init; }
+
+    /// <summary>Stores each change before it takes effect, so that another process can <see cref="Restore"/> it.</summary>
+    public Action<string[]>? Log { get; init; }
     public IEnumerable<string> Acts => acts.Values.Select(one => one.Act);
     public ConcurrentDictionary<string, string> Seen { get; } = new();
     public ConcurrentQueue<string> ModelAnswers { get; } = new();
@@ -22,7 +26,7 @@ internal sealed class World
     public async Task<string> FreshAsync()
     {
         await Task.Delay(Random.Shared.Next(6));
-        return $"v{Next()}";
+        return NewValue();
     }
 
     public string Answer(string text)
@@ -32,7 +36,15 @@ internal sealed class World
     }
 
     /// <summary>Acts once for each key.</summary>
-    public string Act(string key, string act) => acts.GetOrAdd(key, (act, $"v{Next()}")).Result;
+    public string Act(string key, string act)
+    {
+        lock (acts)
+        {
+            if (!acts.ContainsKey(key))
+                Change("act", key, act, NewValue());
+            return acts[key].Result;
+        }
+    }
 
     public async Task<string> ActAsync(string key, string act)
     {
@@ -42,8 +54,37 @@ internal sealed class World
 
     public bool HasActed(string act) => Acts.Contains(act);
 
-    public bool Refuses(string key) => refused.TryAdd(key, true);
+    public bool Refuses(string key)
+    {
+        if (refused.ContainsKey(key))
+            return false;
+        Change("refused", key);
+        return true;
+    }
 
     /// <summary>Logs a result, unless its execution is only unwinding.</summary>
-    public string Saw(AgentContext context, string path, string result) => ((Execution)context).IsOver ? result : Seen[path] = result;
+    public string Saw(AgentContext context, string path, string result)
+    {
+        if (!context.Suspension.IsRaised && !context.Session.Scheduler!.Settings.Stop.IsCancellationRequested)
+            Change("saw", path, result);
+        return result;
+    }
+
+    public void Restore(string[] change)
+    {
+        if (change is ["act", var key, var act, var receipt])
+            acts[key] = (act, receipt);
+        else if (change is ["saw", var path, var result])
+            Seen[path] = result;
+        else
+            refused[change[1]] = true;
+    }
+
+    private void Change(params string[] change)
+    {
+        Log?.Invoke(change);
+        Restore(change);
+    }
+
+    private string NewValue() => Log is null ? $"v{Next()}" : $"v{Environment.ProcessId}.{Next()}";
 }

@@ -45,6 +45,13 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
             (context, _) =>
                 context.Attempt == 1 ? context.Effect(Mail, new { to = "ann" }, (_, _) => Task.FromResult(1)) : Task.CompletedTask
         );
+        var hasty = await TwiceAsync(
+            async (context, _) =>
+            {
+                await context.Read("rate", new { context.Attempt }, _ => Task.FromResult(1));
+                await context.Effect(Mail, new { to = "ann" }, (_, _) => Task.FromResult(1));
+            }
+        );
         var faithful = await TwiceAsync(
             async (context, model) =>
             {
@@ -66,8 +73,9 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
 
         (await MarksAsync(clock)).ShouldHaveSingleItem().ShouldStartWith("diverged support: The step resumed with another prompt");
         (await MarksAsync(forgetful)).ShouldHaveSingleItem().ShouldContain("did not request these earlier effects: mail@1");
+        (await MarksAsync(hasty)).ShouldBe(["diverged support: The replay went on without request 1, the read 'rate@1'."]);
         (await MarksAsync(faithful)).ShouldBeEmpty();
-        (await FoundAsync("mark:diverged")).ShouldBe([forgetful, clock]);
+        (await FoundAsync("mark:diverged")).ShouldBe([hasty, forgetful, clock]);
     }
 
     [Fact]

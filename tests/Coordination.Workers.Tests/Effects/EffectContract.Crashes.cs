@@ -370,16 +370,16 @@ public abstract partial class EffectContract
         await node.DeliverAsync(step);
         await node.AnswerAsync<StepCompleted>(step.RunId);
         var client = new EffectClient(node.Units);
-        (await client.VerifyAsync(step.RunId)).ShouldBe((2, null));
+        (await client.VerifyAsync(step.RunId)).ShouldBe((3, null));
         var table = node.Units.Dialect.Table("effect_journal");
         foreach (var text in new[] { $"UPDATE {table} SET detail = 'x'", $"DELETE FROM {table}" })
         {
             await Should.ThrowAsync<System.Data.Common.DbException>(node.Units.ExecuteAsync(new Statement(text), Token));
         }
 
-        await ForceAsync(node, $"UPDATE {table} SET status = 'failed' WHERE seq = 2");
-        (await client.VerifyAsync(step.RunId)).Fault.ShouldBe("record 2 or an earlier record was changed");
-        await ForceAsync(node, $"DELETE FROM {table} WHERE seq = 2");
+        await ForceAsync(node, $"UPDATE {table} SET status = 'failed' WHERE seq = 3");
+        (await client.VerifyAsync(step.RunId)).Fault.ShouldBe("record 3 or an earlier record was changed");
+        await ForceAsync(node, $"DELETE FROM {table} WHERE seq = 3");
         (await client.VerifyAsync(step.RunId)).Fault.ShouldNotBeNull().ShouldContain("the last records are missing");
     }
 

@@ -182,6 +182,7 @@ public sealed class A_model_asked_by_a_step
     {
         var model = new ScriptedModel { Answer = (_, _) => new ChatMessage(ChatRole.Assistant, "nonsense") };
         var session = new EffectSession(Settings(tokenBudget: 60_000), new MemoryJournal(TimeProvider.System));
+        await session.ResumeAsync(TestContext.Current.CancellationToken);
         using var client = new JournaledChatClient(model, session, price: null);
         var codes = new List<string>();
         for (var i = 0; i < 3; i++)
@@ -201,6 +202,7 @@ public sealed class A_model_asked_by_a_step
     {
         var journal = new MemoryJournal(TimeProvider.System);
         var session = new EffectSession(Settings(tokenBudget: 60_000) with { KeepPrompts = keep }, journal);
+        await session.ResumeAsync(TestContext.Current.CancellationToken);
         using var client = new JournaledChatClient(new ScriptedModel(), session, price: null);
         await client.GetResponseAsync(Prompt);
 

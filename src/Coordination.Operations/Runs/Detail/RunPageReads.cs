@@ -113,7 +113,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     /// <summary>The open questions, by step. Their text is for everybody; what agents and people gave is not read.</summary>
     public async Task<IReadOnlyDictionary<string, QuestionView>> QuestionsAsync(RunFile file, CancellationToken cancellationToken)
     {
-        if (!file.Steps.Any(step => step.Status == StepWords.InputWait))
+        if (!file.Steps.Any(step => step.QuestionId is not null))
             return new Dictionary<string, QuestionView>(StringComparer.Ordinal);
         var rows = await reads.QueryAsync(
             new Statement(

@@ -69,7 +69,7 @@ internal static class RunPages
             file.Moment is not null ? "You are viewing an earlier state. Return to the current state to act."
             : RunStatuses.IsTerminal(file.Run.Status) ? $"The run has ended: {file.Run.Status}."
             : null;
-        var asks = file.Steps.Any(step => step.Status == StepWords.InputWait && step.QuestionId is not null);
+        var asks = file.Steps.Any(step => step.QuestionId is not null);
         return
         [
             OperationKind.Find(OperationKind.RunCancel)!.Offer(viewer, over),

@@ -40,6 +40,10 @@ internal static class MarkRules
                 "The step resumed with another prompt, and paid for a new answer instead of replaying the recorded one. A clock or a random value in the prompt is the usual cause."
             );
         }
+        else if (step.Divergence is { } difference)
+        {
+            yield return new(RunMarks.Diverged, step.StepId, difference);
+        }
 
         string Answers(long count) => Invariant($"{count:N0} of {step.Answers:N0} model answers {(count == 1 ? "was" : "were")}");
     }

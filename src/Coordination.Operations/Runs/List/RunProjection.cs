@@ -49,7 +49,8 @@ internal static class RunProjection
     }
 
     /// <summary>How many of its steps ask a person.</summary>
-    public static int Questions(RunSource run) => run.EndedAt is null ? run.Steps.Count(step => step.Status == StepWords.InputWait) : 0;
+    public static int Questions(RunSource run) =>
+        run.EndedAt is null ? run.Steps.Count(step => step.Status == StepWords.InputWait || step.QuestionId is not null) : 0;
 
     private static DateTimeOffset Latest(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
 

@@ -61,7 +61,8 @@ internal sealed record SourceStep(
     bool InDoubt,
     Suspended? Wait = null,
     long? WorkedMs = null,
-    int StoredBytes = 0
+    int StoredBytes = 0,
+    string? QuestionId = null
 );
 
 /// <summary>What is summed over a run's history and journal.</summary>

@@ -20,6 +20,9 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>The numbers of answers with each of the <see cref="AnswerNotes"/>.</summary>
     public (long Truncated, long Empty, long Diverged) Noted { get; init; }
 
+    /// <summary>One of the differences with which a replay went on; null if there was none.</summary>
+    public string? Divergence { get; init; }
+
     public static async Task<ILookup<Guid, StepActivity>> ReadAsync(IQueries link, Guid[] runs, CancellationToken cancellationToken)
     {
         const string Answer = "model IS NOT NULL";
@@ -32,7 +35,8 @@ internal sealed record StepActivity(Guid RunId, string StepId)
                 $"""
                 SELECT run_id, step_id, {Sum(Answer)}, {Sum(Answer, "input_tokens")}, {Sum(Answer, "output_tokens")},
                   {Sum($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")},
-                  {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, count(*)
+                  {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, count(*),
+                  min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END)
                 FROM {sql.Table("coord_v1_journal")} WHERE {sql.AnyOf("run_id", "@runs")} AND NOT compensating
                 GROUP BY run_id, step_id ORDER BY min(seq)
                 """,
@@ -46,6 +50,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
                 Sleeps = row.GetInt64(5),
                 Noted = (row.GetInt64(6), row.GetInt64(7), row.GetInt64(8)),
                 Records = row.GetInt64(9),
+                Divergence = row.Text(10),
             },
             cancellationToken
         );

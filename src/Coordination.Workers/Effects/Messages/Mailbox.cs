@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -11,9 +10,10 @@ namespace Coordination.Workers;
 /// 2. a wait is journaled and then checks again. A sender wakes the steps that have such a record, so one of the two sees the other;
 /// 3. the wait polls while the attempt keeps its slot, and suspends the attempt once that is idle.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never used.")]
-internal sealed partial class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension, ReceiveCalls calls)
+internal sealed partial class Mailbox(SessionSettings settings, StepJournal journal, Suspension suspension)
 {
+    private const int MaxCalls = 100_000;
+
     /// <summary>Resuming a step can take this long, so a shorter wait keeps its slot.</summary>
     private static readonly TimeSpan InSlot = TimeSpan.FromSeconds(1);
     private static readonly (TimeSpan First, TimeSpan Longest) PollInterval = (
@@ -24,50 +24,100 @@ internal sealed partial class Mailbox(SessionSettings settings, StepJournal jour
     /// <summary>A sender may add members, and must not get past the validation of nested objects.</summary>
     private static readonly ReadRules Rules = ReadRules.Tolerant with { ValidatesGraph = true };
 
-    /// <summary>Parallel calls take turns, so that they are journaled in the order of their numbers and never compete for a message.</summary>
-    private readonly SemaphoreSlim turn = new(1);
-    private volatile bool isClosed;
     private volatile bool hasProgressed;
-
-    public ReceiveCalls Calls => calls;
 
     /// <summary>A step whose messages come faster than it handles them never waits. Resuming it starts its timeout again.</summary>
     private bool IsDueToRestart => hasProgressed && EffectScope.Current is null && journal.Now > settings.HalfOfTimeout;
 
-    /// <summary>Lets the check in flight end, and starts no other: a wait that the agent has abandoned must not take a message.</summary>
-    public async Task CloseAsync()
+    public static void ThrowIfTooMany(int calls)
     {
-        isClosed = true;
-        await turn.WaitAsync(CancellationToken.None);
-        turn.Release();
+        if (calls >= MaxCalls)
+        {
+            throw new PermanentFailure(
+                $"The step has checked for messages {MaxCalls:N0} times. Wait with ReceiveAsync instead of polling.",
+                ReasonCode.LivelockStopped
+            );
+        }
     }
 
-    /// <param name="matching">From <see cref="ReceiveCalls.NextAsync"/>.</param>
-    /// <param name="timeout">Null for a check.</param>
-    /// <param name="cancellationToken">The agent's token.</param>
-    public async Task<RunMessage<T>?> ReceiveAsync<T>(Task<ReceiveCall> matching, TimeSpan? timeout, CancellationToken cancellationToken)
+    /// <summary>Takes a message only when the agent is about to see it. A check has no timeout.</summary>
+    public async Task<RunMessage<T>?> ReceiveAsync<T>(PendingCall pending, ReceiveCall call, TimeSpan? timeout)
     {
-        var call = await matching;
-        settings.Stop.ThrowIfCancellationRequested();
-        ThrowIfSuspended(call, timeout);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
-        if (call.Outcome is null)
+        var scope = journal.Scheduler.Current.Scope;
+        if (call.Outcome is null && timeout is not null && IsDueToRestart)
         {
-            await ResolveAsync<T>(call, timeout, either.Token);
-        }
-        else if (call.Outcome == ReceiveCall.Cancelled)
-        {
-            // The call lost a race, whose winner is about to be replayed.
-            await Task.Delay(InSlot, settings.Time, either.Token);
-            throw new OperationCanceledException("An earlier attempt cancelled this wait for a message.", cancellationToken);
+            var restart = new Message(call.Name) { EndsAt = journal.Now };
+            await suspension.IdleAsync(restart, TimeSpan.Zero, pending.Token);
+            throw suspension.Raise(new SuspendSignal(restart));
         }
 
-        if (timeout is not null)
+        while (call.Outcome is null)
         {
-            suspension.Activity.WaitEnded();
+            pending.Token.ThrowIfCancellationRequested();
+            var (now, next) = (journal.Now, await journal.NextMessageAsync(call.Name));
+            if (next is not null && !(next.SentAt > call.Until))
+            {
+                await scope.TurnAsync(pending, next.SentAt);
+                pending.Token.ThrowIfCancellationRequested();
+                await TakeAsync<T>(call, next);
+                hasProgressed = true;
+                if (call.Outcome is null)
+                {
+                    scope.YieldTurn(pending);
+                }
+            }
+            else if (settings.Offline is { } offline)
+            {
+                // The agent may be about to abandon the wait, as the recorded step did.
+                await suspension.IdleAsync(new Message(call.Name) { EndsAt = now }, TimeSpan.Zero, pending.Token);
+                offline.Receiving(call);
+            }
+            else if (call.Until is null && timeout > TimeSpan.Zero)
+            {
+                await AppendAsync(call, call.Waiting(journal, now + timeout.Value));
+            }
+            else if (next is not null || !(now < call.Until))
+            {
+                await AppendAsync(call, call.Ended(journal, timeout is null ? ReceiveCall.None : ReceiveCall.TimedOut));
+                hasProgressed = true;
+            }
+            else
+            {
+                await ArrivalAsync(call.Name, call.Until!.Value, pending.Token);
+            }
         }
 
+        pending.At = call.Message?.SentAt ?? call.Until;
         return MessageOf<T>(call);
+    }
+
+    /// <summary>Polls until the run has a message of this name or the time is over, unless the step is suspended first.</summary>
+    private async Task ArrivalAsync(string name, DateTimeOffset until, CancellationToken cancellationToken)
+    {
+        var wait = new Message(name) { EndsAt = journal.Scheduler.Settings.Replay.ArrivalOf?.Invoke(name, until) ?? until };
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var idle = suspension.IdleAsync(wait, until - journal.Now <= InSlot ? InSlot * 2 : settings.WaitInPlace(), decided.Token);
+        try
+        {
+            var polls = 0;
+            do
+            {
+                if (await Task.WhenAny(idle, Task.Delay(PauseBefore(polls++, until), settings.Time, decided.Token)) == idle)
+                {
+                    await idle;
+                    if (suspension.IsRaised)
+                    {
+                        throw suspension.Raise(new SuspendSignal(wait));
+                    }
+
+                    return;
+                }
+            } while (journal.Now < until && await journal.NextMessageAsync(name) is null);
+        }
+        finally
+        {
+            await decided.CancelAsync();
+        }
     }
 
     private static RunMessage<T>? MessageOf<T>(ReceiveCall call)
@@ -91,131 +141,10 @@ internal sealed partial class Mailbox(SessionSettings settings, StepJournal jour
             };
     }
 
-    private void ThrowIfSuspended(ReceiveCall call, TimeSpan? timeout)
-    {
-        if (timeout is not null && suspension.BlocksCaller && suspension.Signal is SuspendSignal { Wait.IsAwaited: true })
-        {
-            // A parallel wait was a moment faster, so no sender knows of this one. The step resumes soon and starts it then.
-            var soon = Backoff.After((int)Math.Min(settings.Epoch - 1, 30), InSlot, TimeSpan.FromMinutes(1));
-            suspension.Raise(new SuspendSignal(new Message(call.Name) { EndsAt = journal.Now + soon }));
-        }
-
-        suspension.ThrowIfRaised();
-    }
-
-    private async Task ResolveAsync<T>(ReceiveCall call, TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        settings.Offline?.Receiving(call);
-        if (timeout is not null && IsDueToRestart)
-        {
-            throw suspension.Raise(new SuspendSignal(new Message(call.Name) { EndsAt = journal.Now }));
-        }
-
-        try
-        {
-            if (!await suspension.Activity.TrackAsync($"message {call.Number}", () => CheckAsync<T>(call, timeout, cancellationToken)))
-            {
-                await WaitAsync<T>(call, timeout, cancellationToken);
-            }
-
-            hasProgressed = true;
-        }
-        catch (OperationCanceledException)
-            when (cancellationToken.IsCancellationRequested
-                && !settings.Stop.IsCancellationRequested
-                && !isClosed
-                && !suspension.BlocksCaller
-            )
-        {
-            // Otherwise a replay would take a message for a call whose result the agent ignores.
-            var cancelled = call.Ended(journal, ReceiveCall.Cancelled);
-            journal.AddLater(cancelled);
-            call.Apply(cancelled);
-            throw;
-        }
-    }
-
-    private async Task WaitAsync<T>(ReceiveCall call, TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        var until = call.Until!.Value;
-        if (settings.SkipWaitAsync is { } skip)
-        {
-            do
-            {
-                await skip(call.Name, until, cancellationToken);
-            } while (!await CheckAsync<T>(call, timeout, cancellationToken));
-            return;
-        }
-
-        var wait = new Message(call.Name) { EndsAt = until };
-        using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var idle = suspension.IdleAsync(wait, until - journal.Now <= InSlot ? InSlot * 2 : settings.WaitInPlace(), decided.Token);
-        try
-        {
-            var polls = 0;
-            do
-            {
-                if (await Task.WhenAny(idle, Task.Delay(PauseBefore(polls++, until), settings.Time, decided.Token)) == idle)
-                {
-                    await idle;
-                    throw suspension.Raise(new SuspendSignal(wait));
-                }
-            } while (!await CheckAsync<T>(call, timeout, cancellationToken));
-        }
-        finally
-        {
-            await decided.CancelAsync();
-        }
-    }
-
     private TimeSpan PauseBefore(int poll, DateTimeOffset until) =>
         TimeSpan.FromTicks(
             Math.Clamp((until - journal.Now).Ticks, 0, Backoff.After(Math.Min(poll, 30), PollInterval.First, PollInterval.Longest).Ticks)
         );
-
-    /// <summary>Journals the call's result if it has one now, or else that it waits. Returns whether it has a result.</summary>
-    private async Task<bool> CheckAsync<T>(ReceiveCall call, TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        await turn.WaitAsync(cancellationToken);
-        try
-        {
-            while (call.Outcome is null)
-            {
-                var now = journal.Now;
-                var next = isClosed ? null : await journal.NextMessageAsync(call.Name);
-                cancellationToken.ThrowIfCancellationRequested();
-                suspension.ThrowIfRaised();
-                if (isClosed)
-                {
-                    throw new OperationCanceledException("The agent has returned without waiting for the message.");
-                }
-
-                // A step may resume late. A message that came after its timeout is left for the next call.
-                if (next is not null && !(next.SentAt > call.Until))
-                {
-                    await TakeAsync<T>(call, next);
-                }
-                else if (call.Until is null && timeout > TimeSpan.Zero)
-                {
-                    await AppendAsync(call, call.Waiting(journal, now + timeout.Value));
-                }
-                else if (timeout is null || next is not null || !(now < call.Until))
-                {
-                    await AppendAsync(call, call.Ended(journal, timeout is null ? ReceiveCall.None : ReceiveCall.TimedOut));
-                }
-                else
-                {
-                    return false;
-                }
-            }
-
-            return true;
-        }
-        finally
-        {
-            turn.Release();
-        }
-    }
 
     private async Task TakeAsync<T>(ReceiveCall call, StoredRunMessage message)
     {

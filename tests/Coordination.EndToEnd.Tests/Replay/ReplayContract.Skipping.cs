@@ -4,12 +4,12 @@ using Microsoft.Extensions.AI;
 namespace Coordination.EndToEnd.Tests.Replay;
 
 // Code that a replay skips: finished calls, and the turns before a checkpoint.
-public abstract partial class StrictReplayContract
+public abstract partial class ReplayContract
 {
     [Fact]
     public async Task One_approval_in_a_checkpoint_loop_covers_one_payment()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             (context, _) =>
                 LoopAsync(
                     context,
@@ -23,14 +23,14 @@ public abstract partial class StrictReplayContract
         (await AnswerAsync(run, false)).ShouldBe("Pay 900000?");
         await ChatAsync(run, "end");
 
-        await fleet.OutputAsync(run);
-        acts.ShouldBe(["500"]);
+        await Fleet.OutputAsync(run);
+        Acts.ShouldBe(["500"]);
     }
 
     [Fact]
     public async Task Skipped_turns_and_tools_keep_their_record_changes_and_text_and_new_turns_get_new_ids()
     {
-        var job = fleet.JobOf(
+        var job = Fleet.JobOf(
             (context, _) =>
             {
                 var add = AIFunctionFactory.Create(
@@ -55,7 +55,7 @@ public abstract partial class StrictReplayContract
             }
         );
         var plan = Plan.Named("records").Step("one", "listener", job).Build();
-        var run = await fleet.Runs.SubmitAsync(
+        var run = await Fleet.Runs.SubmitAsync(
             plan with
             {
                 Steps = [plan.Steps[0] with { Records = ["account"] }],
@@ -65,13 +65,13 @@ public abstract partial class StrictReplayContract
 
         await ChatAsync(run, "add 5", "", "add 7", "", "end");
 
-        await fleet.OutputAsync(run);
-        acts.Count.ShouldBe(2);
-        (await fleet.Get<RecordClient>().HistoryAsync("account", cancellationToken: Token))
+        await Fleet.OutputAsync(run);
+        Acts.Count.ShouldBe(2);
+        (await Fleet.Get<RecordClient>().HistoryAsync("account", cancellationToken: Token))
             .ShouldHaveSingleItem()
             .As<string>()
             .ShouldBe("57");
-        var feed = await fleet.Runs.WatchAsync(run, after: null, Token).ToListAsync(Token);
+        var feed = await Fleet.Runs.WatchAsync(run, after: null, Token).ToListAsync(Token);
         feed.ShouldNotContain(item => item.Kind == FeedEventKind.Replaced);
         string.Concat(feed.Where(item => item.Kind == FeedEventKind.Text).Select(item => item.Text)).ShouldBe("adding 5; adding 7; ");
     }
@@ -79,7 +79,7 @@ public abstract partial class StrictReplayContract
     [Fact]
     public async Task An_id_between_Kept_and_its_loop_keeps_its_value()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 var turn = context.Kept("turn", 0);
@@ -92,15 +92,15 @@ public abstract partial class StrictReplayContract
 
         await ChatAsync(run, "a", "b", "c");
 
-        await fleet.OutputAsync(run);
-        acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(1);
-        acts.DistinctBy(act => act.Split(' ')[2]).Count().ShouldBe(3);
+        await Fleet.OutputAsync(run);
+        Acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(1);
+        Acts.DistinctBy(act => act.Split(' ')[2]).Count().ShouldBe(3);
     }
 
     [Fact]
     public async Task An_id_that_may_be_old_or_new_after_a_checkpoint_holds_the_step()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 for (var turn = context.Kept("turn", 0); turn < 2; turn++)
@@ -116,25 +116,25 @@ public abstract partial class StrictReplayContract
         await ChatAsync(run, "a");
         (await AnswerAsync(run, "continue")).ShouldContain("Call Kept directly before the code that it skips");
 
-        await fleet.OutputAsync(run);
-        acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(2);
+        await Fleet.OutputAsync(run);
+        Acts.DistinctBy(act => act.Split(' ')[1]).Count().ShouldBe(2);
     }
 
     [Fact]
     public async Task A_submission_and_a_ballot_keep_their_ids()
     {
-        var mail = fleet.PlanOf((_, _) => Task.FromResult(""));
+        var mail = Fleet.PlanOf((_, _) => Task.FromResult(""));
         var request = new BallotRequest
         {
             Policy = "any",
             Question = "Pay?",
             Options = [new() { Name = "yes" }, new() { Name = "no" }],
         };
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 Log(
-                    $"{await fleet.Runs.SubmitAsync(mail, cancellationToken: token)} {await fleet.Get<BallotClient>().OpenAsync(request, token)}"
+                    $"{await Fleet.Runs.SubmitAsync(mail, cancellationToken: token)} {await Fleet.Get<BallotClient>().OpenAsync(request, token)}"
                 );
                 return await NextAsync(context) + await NextAsync(context);
             }
@@ -142,15 +142,15 @@ public abstract partial class StrictReplayContract
 
         await ChatAsync(run, "a", "b");
 
-        await fleet.OutputAsync(run);
-        acts.Count.ShouldBeGreaterThanOrEqualTo(3);
-        await fleet.OutputAsync(Guid.Parse(acts.Distinct().ShouldHaveSingleItem().Split(' ')[0]));
+        await Fleet.OutputAsync(run);
+        Acts.Count.ShouldBeGreaterThanOrEqualTo(3);
+        await Fleet.OutputAsync(Guid.Parse(Acts.Distinct().ShouldHaveSingleItem().Split(' ')[0]));
     }
 
     [Fact]
     public async Task A_checkpoint_does_not_skip_a_call_that_has_not_ended()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 var next = NextAsync(context);
@@ -163,7 +163,7 @@ public abstract partial class StrictReplayContract
 
         await ChatAsync(run, "0", "1", "2", "3");
 
-        (await fleet.OutputAsync(run)).ShouldBe("0123");
+        (await Fleet.OutputAsync(run)).ShouldBe("0123");
     }
 
     private static async Task<string> LoopAsync(AgentContext context, Func<string, Task> reply)

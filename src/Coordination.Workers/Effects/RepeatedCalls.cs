@@ -3,9 +3,9 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Chooses the key of a model's tool call under strict replay. Equal calls within one answer are one call. In a later answer:
+/// Chooses the key of a model's tool call. Equal calls within one answer are one call. In a later answer:
 /// 1. a read is made again, unless it has failed three times since the step's last act or wait;
-/// 2. an idempotent write is made again if another act lies between;
+/// 2. an idempotent write is made again if another act lies between, or if it declares no scope;
 /// 3. any other write is made again only if it has no scope and a person has approved it again.
 /// The scheduler's lock guards this class.
 /// </summary>
@@ -18,7 +18,7 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     private readonly Dictionary<string, int> repetitions = new(StringComparer.Ordinal);
 
     /// <summary>Adds the key to a new request.</summary>
-    public Request Allocate(Request request, EffectIntent first, FunctionInvocationContext? call, bool isApprovedAgain)
+    public Request Allocate(Request request, EffectIntent first, FunctionInvocationContext? call, bool isApprovedAgain, bool isUndeclared)
     {
         request = request with { Value = first.ArgsHash };
         if (call is null)
@@ -42,7 +42,7 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             || first.Tool.Class switch
             {
                 EffectClass.Pure => FailedReads(first, made) < MaxFailedReads,
-                EffectClass.Idempotent => last.Value == first.ArgsHash && (isApprovedAgain || history.LastAct != last),
+                EffectClass.Idempotent => last.Value == first.ArgsHash && (isApprovedAgain || isUndeclared || history.LastAct != last),
                 _ => isApprovedAgain,
             };
         return Seen(request with { Key = KeyOf(first, isNew ? made : made - 1), IsSuppressed = !isNew }, first, call);

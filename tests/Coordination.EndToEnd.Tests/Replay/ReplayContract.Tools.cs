@@ -4,14 +4,14 @@ using Microsoft.Extensions.AI;
 namespace Coordination.EndToEnd.Tests.Replay;
 
 // A model's equal calls in the conversations of one step.
-public abstract partial class StrictReplayContract
+public abstract partial class ReplayContract
 {
     [Fact]
     public async Task A_model_is_told_of_a_write_that_is_not_repeated()
     {
         var replies = await TalkAsync(_ => Switch, "set on", "set off", "set on");
 
-        acts.ShouldBe(["on", "off"]);
+        Acts.ShouldBe(["on", "off"]);
         replies[2].ShouldStartWith("This call was not made again");
     }
 
@@ -26,7 +26,7 @@ public abstract partial class StrictReplayContract
             "set on"
         );
 
-        acts.ShouldBe(["on", "off", "on"]);
+        Acts.ShouldBe(["on", "off", "on"]);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public abstract partial class StrictReplayContract
     [Fact]
     public async Task A_failing_read_is_made_three_times_in_a_row_at_most()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 for (var turn = 0; turn < 5; turn++)
@@ -59,8 +59,8 @@ public abstract partial class StrictReplayContract
             }
         );
 
-        await fleet.OutputAsync(run);
-        acts.Count.ShouldBe(3);
+        await Fleet.OutputAsync(run);
+        Acts.Count.ShouldBe(3);
     }
 
     [Theory]
@@ -68,7 +68,7 @@ public abstract partial class StrictReplayContract
     [InlineData(true, 1)]
     public async Task A_second_approval_repeats_a_write_unless_it_has_a_scope(bool hasScope, int calls)
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 var tool = new ApprovalRequiredAIFunction(
@@ -81,8 +81,8 @@ public abstract partial class StrictReplayContract
         for (var call = 0; call < calls; call++)
             await AnswerAsync(run, true);
 
-        (await fleet.OutputAsync(run)).Contains("not made again").ShouldBe(hasScope);
-        acts.Count.ShouldBe(calls);
+        (await Fleet.OutputAsync(run)).Contains("not made again").ShouldBe(hasScope);
+        Acts.Count.ShouldBe(calls);
     }
 
     private AIFunction Switch => AIFunctionFactory.Create((string value) => Log(value), "set");
@@ -95,7 +95,7 @@ public abstract partial class StrictReplayContract
 
     private async Task<string[]> TalkAsync(Func<AgentContext, AIFunction> tool, params string[] messages)
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, _) =>
             {
                 var replies = new List<string>();
@@ -105,6 +105,6 @@ public abstract partial class StrictReplayContract
             }
         );
         await ChatAsync(run, [.. messages, "end"]);
-        return (await fleet.OutputAsync(run)).Split('|');
+        return (await Fleet.OutputAsync(run)).Split('|');
     }
 }

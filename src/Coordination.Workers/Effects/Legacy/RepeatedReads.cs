@@ -11,9 +11,6 @@ internal sealed class RepeatedReads
     private readonly Lock gate = new();
     private readonly List<(string Key, FunctionInvocationContext Call)> reads = [];
 
-    /// <summary>Takes this class's place under strict replay.</summary>
-    public RepeatedCalls? InHistory { get; set; }
-
     /// <summary>Counts the earlier turns of the conversation in which the model made this read.</summary>
     public int Before(string key, FunctionInvocationContext now)
     {

@@ -6,21 +6,11 @@ using Microsoft.Extensions.AI;
 
 namespace Coordination.EndToEnd.Tests.Replay;
 
-[Trait("tier", "ci")]
-public sealed class Strict_replay_in_a_file(EmbeddedStrictHost host) : StrictReplayContract(host.Fleet), IClassFixture<EmbeddedStrictHost>;
-
-[Trait("needs", "servers")]
-public sealed class Strict_replay_on_servers(ServedStrictHost host) : StrictReplayContract(host.Fleet), IClassFixture<ServedStrictHost>;
-
-public sealed class EmbeddedStrictHost() : StrictHost(onServers: false);
-
-public sealed class ServedStrictHost() : StrictHost(onServers: true);
-
-public abstract class StrictHost(bool onServers) : IAsyncLifetime
+public abstract class ReplayHost(bool onServers, bool strictReplay) : IAsyncLifetime
 {
     internal Listeners Fleet { get; private set; } = null!;
 
-    public async ValueTask InitializeAsync() => Fleet = await Listeners.CreateAsync(onServers, strictReplay: true);
+    public async ValueTask InitializeAsync() => Fleet = await Listeners.CreateAsync(onServers, strictReplay: strictReplay);
 
     public async ValueTask DisposeAsync()
     {
@@ -30,54 +20,55 @@ public abstract class StrictHost(bool onServers) : IAsyncLifetime
 }
 
 /// <summary>Features in combination, on a real host whose steps are suspended at every wait.</summary>
-public abstract partial class StrictReplayContract
+public abstract partial class ReplayContract
 {
     private static readonly TimeSpan Long = Listeners.Long;
 
     /// <summary>Long enough to suspend the step.</summary>
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(1.2);
+    private protected static readonly TimeSpan Short = TimeSpan.FromSeconds(1.2);
 
-    private readonly ConcurrentQueue<string> acts = new();
     private readonly HashSet<string> answered = [];
-    private readonly Listeners fleet;
 
-    private protected StrictReplayContract(Listeners fleet) => this.fleet = fleet;
+    private protected ReplayContract(Listeners fleet) => Fleet = fleet;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private protected Listeners Fleet { get; }
+    private protected ConcurrentQueue<string> Acts { get; } = new();
 
-    private static async Task<string> NextAsync(AgentContext context, string name = "chat") =>
+    private protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private protected static async Task<string> NextAsync(AgentContext context, string name = "chat") =>
         (await context.ReceiveAsync<string>(name, Long))!.Payload;
 
-    private Task<string> ActAsync(AgentContext context, string what) =>
-        context.Effect(new EffectTool("act", EffectClass.Keyed) { Scope = ["what"] }, new { what }, (_, _) => Task.FromResult(Log(what)));
+    private protected Task<string> ActAsync(AgentContext context, string what, string tool = "act") =>
+        context.Effect(new EffectTool(tool, EffectClass.Keyed) { Scope = ["what"] }, new { what }, (_, _) => Task.FromResult(Log(what)));
 
-    private string Log(string what)
+    private protected string Log(string what)
     {
-        acts.Enqueue(what);
+        Acts.Enqueue(what);
         return what;
     }
 
-    private Task ActsAsync(int count) => Eventually.Until(() => acts.Count >= count, Listeners.Patience, $"{count} acts", Token);
+    private Task ActsAsync(int count) => Eventually.Until(() => Acts.Count >= count, Listeners.Patience, $"{count} acts", Token);
 
     /// <summary>Sends each message once the step is suspended, so that every message causes a replay.</summary>
-    private async Task ChatAsync(Guid run, params string[] messages)
+    private protected async Task ChatAsync(Guid run, params string[] messages)
     {
         foreach (var message in messages)
         {
-            await fleet.UntilAsync(
-                $"step_claim WHERE run_id = @run AND state = 'open' AND owner IS NULL AND expires_at > {fleet.Units.Dialect.NowPlus("60000")}",
+            await Fleet.UntilAsync(
+                $"step_claim WHERE run_id = @run AND state = 'open' AND owner IS NULL AND expires_at > {Fleet.Units.Dialect.NowPlus("60000")}",
                 run
             );
-            await fleet.SendAsync(run, message);
+            await Fleet.SendAsync(run, message);
         }
     }
 
-    private async Task<OpenQuestion> QuestionAsync(Guid run)
+    private protected async Task<OpenQuestion> QuestionAsync(Guid run)
     {
         OpenQuestion? open = null;
         await Eventually.Until(
             async () =>
-                (open = (await fleet.Runs.GetQuestionsAsync(run, Token)).FirstOrDefault(one => !answered.Contains(one.QuestionId)))
+                (open = (await Fleet.Runs.GetQuestionsAsync(run, Token)).FirstOrDefault(one => !answered.Contains(one.QuestionId)))
                     is not null,
             Listeners.Patience,
             "a new question",
@@ -87,11 +78,11 @@ public abstract partial class StrictReplayContract
     }
 
     /// <summary>Answers the next question, and returns its text.</summary>
-    private async Task<string> AnswerAsync(Guid run, object answer)
+    private protected async Task<string> AnswerAsync(Guid run, object answer)
     {
         var question = await QuestionAsync(run);
         answered.Add(question.QuestionId);
-        await fleet.Runs.AnswerAsync(run, question.StepId, question.QuestionId, answer, "ann", Token);
+        await Fleet.Runs.AnswerAsync(run, question.StepId, question.QuestionId, answer, "ann", Token);
         return question.Question;
     }
 

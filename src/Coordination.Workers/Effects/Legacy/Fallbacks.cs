@@ -21,7 +21,7 @@ internal sealed class Fallbacks(StepJournal journal)
     {
         lock (gate)
         {
-            if (journal.Scheduler is null && failure is { Retryable: true, Key: { } key } && recorded.Add(failure))
+            if (failure is { Retryable: true, Key: { } key } && recorded.Add(failure))
             {
                 var wait = (long?)failure.RetryAfter?.TotalMilliseconds;
                 journal.AddLater(journal.Decision(Taken, failure.Detail ?? "") with { ArgsHash = $"{key} {wait}", Code = failure.Code });

@@ -3,12 +3,12 @@ using Coordination.Workers;
 namespace Coordination.EndToEnd.Tests.Replay;
 
 // Races, and one branch's wait beside the work of others.
-public abstract partial class StrictReplayContract
+public abstract partial class ReplayContract
 {
     [Fact]
     public async Task A_race_keeps_its_winner_when_the_loser_ends_later()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 var paid = NextAsync(context, "paid");
@@ -18,19 +18,19 @@ public abstract partial class StrictReplayContract
         );
 
         await ActsAsync(1);
-        await fleet.SendAsync(run, "late", name: "paid");
+        await Fleet.SendAsync(run, "late", name: "paid");
         await ChatAsync(run, "a", "b");
 
-        await fleet.OutputAsync(run);
-        acts.ShouldBe(["cancel"]);
+        await Fleet.OutputAsync(run);
+        Acts.ShouldBe(["cancel"]);
     }
 
     [Fact]
     public async Task A_child_run_that_ended_in_time_wins_although_the_step_resumes_after_the_limit()
     {
         var finish = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var (child, resume, executions) = (fleet.JobOf((_, _) => finish.Task), new TaskCompletionSource(), 0);
-        var run = await fleet.SubmitAsync(
+        var (child, resume, executions) = (Fleet.JobOf((_, _) => finish.Task), new TaskCompletionSource(), 0);
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 await (++executions == 1 ? Task.CompletedTask : resume.Task);
@@ -42,24 +42,24 @@ public abstract partial class StrictReplayContract
                 );
             }
         );
-        await fleet.UntilAsync("run_history WHERE run_id = @run AND type = 'step-resumed'", run);
+        await Fleet.UntilAsync("run_history WHERE run_id = @run AND type = 'step-resumed'", run);
         finish.SetResult("offer");
-        await fleet.UntilAsync("run WHERE parent_run_id = @run AND ended_at IS NOT NULL", run);
-        var (sql, parent) = (fleet.Units.Dialect, new Persistence.StatementParameter("run", run, Persistence.ColumnKind.Uuid));
-        await fleet.Units.ExecuteAsync(
+        await Fleet.UntilAsync("run WHERE parent_run_id = @run AND ended_at IS NOT NULL", run);
+        var (sql, parent) = (Fleet.Units.Dialect, new Persistence.StatementParameter("run", run, Persistence.ColumnKind.Uuid));
+        await Fleet.Units.ExecuteAsync(
             new($"UPDATE {sql.Table("run")} SET ended_at = {sql.NowPlus("-600000")} WHERE parent_run_id = @run", parent),
             Token
         );
 
         resume.SetResult();
 
-        (await fleet.OutputAsync(run)).ShouldBe("offer");
+        (await Fleet.OutputAsync(run)).ShouldBe("offer");
     }
 
     [Fact]
     public async Task Unrecorded_work_beside_a_wait_or_a_limit_goes_on()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 await context.WithTimeoutAsync("first", Long, _ => SendAsync("first"), token);
@@ -74,9 +74,9 @@ public abstract partial class StrictReplayContract
         );
 
         await ActsAsync(2);
-        await fleet.SendAsync(run, "reply");
+        await Fleet.SendAsync(run, "reply");
 
-        (await fleet.OutputAsync(run)).ShouldBe("reply");
+        (await Fleet.OutputAsync(run)).ShouldBe("reply");
     }
 
     [Theory]
@@ -85,7 +85,7 @@ public abstract partial class StrictReplayContract
     public async Task A_backoff_beside_a_wait_is_retried_and_leaves_the_wait_intact(bool cancelsSiblings)
     {
         var calls = 0;
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 Func<CancellationToken, Task>[] branches =
@@ -116,16 +116,16 @@ public abstract partial class StrictReplayContract
         );
 
         await ActsAsync(1);
-        await fleet.SendAsync(run, "callback");
+        await Fleet.SendAsync(run, "callback");
 
-        await fleet.OutputAsync(run);
+        await Fleet.OutputAsync(run);
     }
 
     [Fact]
     public async Task Work_that_has_timed_out_starts_no_effect()
     {
         var timedOut = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 await Should.ThrowAsync<TimeoutException>(
@@ -143,25 +143,25 @@ public abstract partial class StrictReplayContract
 
         await ChatAsync(run, "");
 
-        await fleet.OutputAsync(run);
-        acts.ShouldBe(["fallback"]);
+        await Fleet.OutputAsync(run);
+        Acts.ShouldBe(["fallback"]);
     }
 
     [Fact]
     public async Task Code_that_blocks_on_a_call_replays()
     {
         string Block(AgentContext context) => ActAsync(context, "pay").GetAwaiter().GetResult();
-        var run = await fleet.SubmitAsync(async (context, _) => Block(context) + await NextAsync(context));
+        var run = await Fleet.SubmitAsync(async (context, _) => Block(context) + await NextAsync(context));
 
         await ChatAsync(run, "");
 
-        (await fleet.OutputAsync(run)).ShouldBe("pay");
+        (await Fleet.OutputAsync(run)).ShouldBe("pay");
     }
 
     [Fact]
     public async Task A_limit_withdraws_a_question()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 await Should.ThrowAsync<TimeoutException>(
@@ -171,18 +171,18 @@ public abstract partial class StrictReplayContract
             }
         );
 
-        await fleet.WaitsAsync(run);
+        await Fleet.WaitsAsync(run);
 
-        (await fleet.Runs.GetQuestionsAsync(run, Token)).ShouldBeEmpty();
-        await fleet.SendAsync(run, "end");
-        await fleet.OutputAsync(run);
+        (await Fleet.Runs.GetQuestionsAsync(run, Token)).ShouldBeEmpty();
+        await Fleet.SendAsync(run, "end");
+        await Fleet.OutputAsync(run);
     }
 
     [Fact]
     public async Task A_question_can_be_answered_while_its_reminder_is_sent()
     {
         var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             async (context, token) =>
             {
                 var answer = context.AskPersonAsync<string>("colour", new("Which colour?"), token);
@@ -197,21 +197,21 @@ public abstract partial class StrictReplayContract
             }
         );
         await QuestionAsync(run);
-        await fleet.SendAsync(run, "please remind them");
+        await Fleet.SendAsync(run, "please remind them");
         await ActsAsync(1);
 
         await AnswerAsync(run, "blue");
-        await fleet.UntilAsync("run_history WHERE run_id = @run AND type = 'question-answered'", run);
+        await Fleet.UntilAsync("run_history WHERE run_id = @run AND type = 'question-answered'", run);
         sent.SetResult();
 
-        (await fleet.OutputAsync(run)).ShouldBe("blue");
-        acts.ShouldBe(["reminder"]);
+        (await Fleet.OutputAsync(run)).ShouldBe("blue");
+        Acts.ShouldBe(["reminder"]);
     }
 
     [Fact]
     public async Task An_irreversible_call_that_waits_is_made_once()
     {
-        var run = await fleet.SubmitAsync(
+        var run = await Fleet.SubmitAsync(
             (context, token) =>
                 context.Effect(
                     "mail",
@@ -226,7 +226,7 @@ public abstract partial class StrictReplayContract
                 )
         );
 
-        await fleet.OutputAsync(run);
-        acts.ShouldBe(["mail"]);
+        await Fleet.OutputAsync(run);
+        Acts.ShouldBe(["mail"]);
     }
 }

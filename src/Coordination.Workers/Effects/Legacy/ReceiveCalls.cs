@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
@@ -10,13 +9,11 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class ReceiveCalls
 {
-    public const int MaxCalls = 100_000;
-
     /// <summary>A parallel branch that is about to replay its own call gets this long to do so, before another branch takes that call's result.</summary>
     private static readonly TimeSpan ForOtherBranches = TimeSpan.FromMilliseconds(300);
 
     private readonly Lock gate = new();
-    private readonly TakenValues values;
+    private readonly LegacyValues values;
     private readonly TimeProvider time;
     private readonly AsyncLocal<ImmutableDictionary<string, Task<ReceiveCall>>?> previous = new();
 
@@ -27,7 +24,7 @@ internal sealed class ReceiveCalls
     private int lastNumber;
     private long matchedAt;
 
-    public ReceiveCalls(IEnumerable<JournalRecord> journal, TakenValues values, TimeProvider time)
+    public ReceiveCalls(IEnumerable<JournalRecord> journal, LegacyValues values, TimeProvider time)
     {
         (this.values, this.time, matchedAt) = (values, time, time.GetTimestamp());
         var recorded = ReceiveCall.AllOf(journal);
@@ -115,20 +112,9 @@ internal sealed class ReceiveCalls
         }
     }
 
-    public static void ThrowIfTooMany(int calls)
-    {
-        if (calls >= MaxCalls)
-        {
-            throw new PermanentFailure(
-                $"The step has checked for messages {MaxCalls:N0} times. Wait with ReceiveAsync instead of polling.",
-                ReasonCode.LivelockStopped
-            );
-        }
-    }
-
     private ReceiveCall New(ReceivePosition position, string branch, bool hasKey)
     {
-        ThrowIfTooMany(lastNumber);
+        Mailbox.ThrowIfTooMany(lastNumber);
         return new()
         {
             Number = ++lastNumber,

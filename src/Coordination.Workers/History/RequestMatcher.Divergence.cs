@@ -1,0 +1,52 @@
+namespace Coordination.Workers;
+
+// Without strict replay, a flow may leave its recorded path, for example with a changed prompt. It keeps the ids, sleeps, messages and answers of that path.
+internal sealed partial class RequestMatcher
+{
+    /// <summary>Returns a new request with its <see cref="Request.Origin"/> and <see cref="Request.Replaces"/>.</summary>
+    public Request Locate(Request request)
+    {
+        var bypassed = Bypassed(request).Where(state => state.Request.Branch == request.Branch).ToList();
+        if (bypassed.Count == 0)
+        {
+            return request;
+        }
+
+        bypassed.RemoveAll(state => state.IsReplaced);
+        var replaced =
+            bypassed.Find(state => (state.Request.Kind, state.Request.Name) == (request.Kind, request.Name))
+            ?? bypassed.Find(state => state.Request.IsAct && request.IsAct);
+        return request with { Origin = OriginOf(request), Replaces = replaced?.Number };
+    }
+
+    /// <summary>Returns the recorded question that a request would replace, unless one has the request's text.</summary>
+    public RequestState? Reworded(Request question) =>
+        First(byIdentity.GetValueOrDefault(question.Identity), question) is null && Locate(question).Replaces is { } number
+            ? history.Find(number)
+            : null;
+
+    /// <summary>Returns an equal request of the path that the flow has left. Its text identifies a question wherever it was asked.</summary>
+    private RequestState? Inherited(Request request) =>
+        IsStrict || First(byIdentity.GetValueOrDefault(request.Identity), request) is not { } first ? null
+        : request.Kind == RequestKind.Question ? first
+        : Bypassed(request).FirstOrDefault(state => state.Request.Identity == request.Identity);
+
+    private int OriginOf(Request request) => history.Find(request.After)?.Request.Origin ?? request.After;
+
+    /// <summary>Returns the unmatched requests that continue the flow from the position at which it left its recorded path, oldest first.</summary>
+    private IEnumerable<RequestState> Bypassed(Request request)
+    {
+        if (IsStrict || unmatched.Count == 0)
+        {
+            yield break;
+        }
+
+        var origin = OriginOf(request);
+        HashSet<int> positions = [request.After, origin, CheckpointAt(origin) ?? origin];
+        foreach (var state in Unmatched.Where(state => positions.Contains(state.Request.After) && !state.FollowsRetry))
+        {
+            positions.Add(state.Number);
+            yield return state;
+        }
+    }
+}

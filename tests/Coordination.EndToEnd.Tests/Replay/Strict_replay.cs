@@ -1,0 +1,77 @@
+using Coordination.Persistence;
+
+namespace Coordination.EndToEnd.Tests.Replay;
+
+public sealed class StrictReplayHost() : ReplayHost(onServers: true, strictReplay: true);
+
+[Trait("needs", "servers")]
+public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.Fleet), IClassFixture<StrictReplayHost>
+{
+    [Fact]
+    public async Task A_limit_does_not_outlast_its_winner_when_the_next_commit_is_slow()
+    {
+        var slowCommits = Task.CompletedTask;
+        var child = Fleet.JobOf(
+            (_, _) =>
+            {
+                var table = Fleet.Units.Dialect.Table("effect_journal");
+                slowCommits = Fleet.Units.ExecuteAsync(
+                    new Statement($"DO $$ BEGIN LOCK {table} IN SHARE MODE; PERFORM pg_sleep(3); END $$"),
+                    CancellationToken.None
+                );
+                return Task.FromResult("won");
+            }
+        );
+
+        var run = await Fleet.SubmitAsync(
+            (context, stop) =>
+                context.WithTimeoutAsync(
+                    "child",
+                    Messages.Listeners.Long,
+                    token => context.CallAsync<string>("child", "listener", child, token),
+                    stop
+                )
+        );
+
+        (await Fleet.OutputAsync(run)).ShouldBe("won");
+        await slowCommits;
+    }
+
+    [Fact]
+    public async Task A_held_step_outlasts_the_deadlines_and_the_hold_limit_of_its_callers()
+    {
+        const int LimitMs = 25_000;
+        var prompt = "500";
+        var started = new TaskCompletionSource<Guid>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var inner = Fleet.JobOf(
+            async (context, _) =>
+            {
+                started.TrySetResult(context.RunId);
+                return await ActAsync(context, await EchoAsync(context, prompt)) + await NextAsync(context);
+            }
+        );
+        var middle = Fleet.JobOf((context, token) => context.CallAsync<string>("inner", "listener", inner, token));
+        var plan = Fleet.PlanOf((context, token) => context.CallAsync<string>("middle", "listener", middle, token));
+        var root = await Fleet.Runs.SubmitAsync(
+            plan with
+            {
+                DeadlineMs = LimitMs,
+                Locks = ["paused"],
+                HoldMs = LimitMs,
+            },
+            cancellationToken: Token
+        );
+        var held = await started.Task.WaitAsync(Messages.Listeners.Patience, Token);
+        await Fleet.WaitsAsync(held);
+        prompt = "700";
+        await Fleet.SendAsync(held, "");
+        var question = await QuestionAsync(held);
+
+        await Fleet.UntilAsync($"run WHERE run_id = @run AND accepted_at < {Fleet.Units.Dialect.NowPlus($"(-{LimitMs})")}", held);
+        (await QuestionAsync(held)).Question.ShouldBe(question.Question);
+        prompt = "500";
+
+        (await Fleet.OutputAsync(root)).ShouldBe("500");
+        Acts.ShouldBe(["500"]);
+    }
+}
