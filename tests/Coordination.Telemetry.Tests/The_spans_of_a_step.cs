@@ -13,8 +13,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Telemetry.Tests;
 
+/// <summary>A tracer provider or a listener receives the spans of the whole process, including those of parallel tests.</summary>
+[CollectionDefinition(DisableParallelization = true)]
+public sealed class WithProcessWideListeners;
+
 /// <summary>Failures, content, sampling and other instrumentation, in an embedded host.</summary>
 [Trait("req", "TRC-02")]
+[Collection<WithProcessWideListeners>]
 public sealed class The_spans_of_a_step : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

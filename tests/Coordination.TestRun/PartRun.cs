@@ -1,10 +1,14 @@
 using System.Diagnostics;
+using Coordination.Testing;
 
 namespace Coordination.TestRun;
 
 /// <summary>Runs a part's program and reads what it left.</summary>
 internal sealed class PartRun(string results, TimeSpan limit, Func<string, Task<IReadOnlyDictionary<string, string>>> servers)
 {
+    /// <summary>Removes what an owner has left on the servers of a kind.</summary>
+    public Func<string, string, Task> CleanUp { get; init; } = (_, _) => Task.CompletedTask;
+
     public async Task<ProjectResult> RunAsync(Part part)
     {
         var folder = Path.Combine(results, part.Folder);
@@ -30,6 +34,8 @@ internal sealed class PartRun(string results, TimeSpan limit, Func<string, Task<
         ];
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
+        var owner = ResourceNames.NewOwner();
+        start.Environment[ResourceNames.OwnerVariable] = owner;
         start.Environment["COORDINATION_TEST_SERVERS"] = part.Servers;
         foreach (var (name, value) in await servers(part.Servers))
             start.Environment[name] = value;
@@ -55,6 +61,7 @@ internal sealed class PartRun(string results, TimeSpan limit, Func<string, Task<
             code = await EndAsync(process);
         }
         await File.WriteAllTextAsync(path + ".exit", $"{code} {clock.Elapsed.TotalSeconds:0.0}");
+        await CleanUp(part.Servers, owner);
         return ProjectResult.Read(path + ".exit");
     }
 

@@ -62,14 +62,14 @@ try
 
     if (Directory.Exists(results))
         Directory.Delete(results, recursive: true);
-    var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync));
+    var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync) { CleanUp = servers.CleanUpAsync });
 
     // --unsteady looks for flaky tests, so it retries no failure.
     var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
     string[] omitted = shortRun is null
         ? []
         : [$"{await shortRun.CountOmittedAsync(verdict.Results)} test methods are left to ./test.sh --all and --full"];
-    foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(omitted).Concat(verdict.Lines()))
+    foreach (var line in SlowestClasses.Lines(verdict.Results).Concat(omitted).Concat(verdict.Causes()).Concat(verdict.Lines()))
         Console.WriteLine(line);
     return verdict.IsGreen ? 0 : 1;
 }

@@ -36,6 +36,32 @@ internal sealed class SharedServers(string root, string configuration, bool host
         };
     }
 
+    /// <summary>
+    /// Removes the virtual hosts and databases of a program that has ended. Idle quorum queues use processor time, and a whole run declares thousands of them.
+    /// </summary>
+    public async Task CleanUpAsync(string kind, string owner)
+    {
+        Task<Running>? started;
+        lock (gate)
+        {
+            if (!kinds.TryGetValue(kind, out started))
+                return;
+        }
+        var (rabbit, postgres) = await started;
+        try
+        {
+            // A native server's databases are on disk, where dropping them takes minutes and frees no memory.
+            await Task.WhenAll(
+                rabbit.RemoveVirtualHostsAsync(owner, CancellationToken.None),
+                kind == "native" ? Task.CompletedTask : postgres.RemoveDatabasesAsync(owner, CancellationToken.None)
+            );
+        }
+        catch (Exception failure)
+        {
+            Console.WriteLine($"  {kind}: some virtual hosts or databases stay until the run ends: {failure.Message}");
+        }
+    }
+
     /// <summary>Whether both kinds are RabbitMQ and PostgreSQL of the same versions.</summary>
     public async Task<bool> AreAlikeAsync(string one, string other)
     {
@@ -51,8 +77,7 @@ internal sealed class SharedServers(string root, string configuration, bool host
     }
 
     /// <summary>
-    /// Containers are left to the resource reaper, which removes them as soon as this program has ended: a server that has held a thousand databases takes minutes to
-    /// remove, and nobody waits for that.
+    /// Containers are left to the resource reaper, which removes them as soon as this program has ended.
     /// </summary>
     public async ValueTask DisposeAsync()
     {

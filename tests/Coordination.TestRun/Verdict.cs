@@ -21,6 +21,12 @@ internal sealed record Verdict(IReadOnlyList<ProjectResult> Results, IReadOnlyLi
 
     public bool IsGreen => Passed > 0 && Failed == 0 && Skipped == 0;
 
+    /// <summary>Repeats the beginning of each failure's message, because CI systems often show only the end of a log.</summary>
+    public IEnumerable<string> Causes() =>
+        from test in Results.SelectMany(result => result.FailedTests).Except(Unsteady.Select(one => one.Test))
+        let message = string.Join(' ', test.Message.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
+        select $"cause: {test.Method.Split('.')[^1]}: {message[..Math.Min(message.Length, 300)]}";
+
     /// <summary>What is said at the end; the last line counts.</summary>
     public IEnumerable<string> Lines()
     {

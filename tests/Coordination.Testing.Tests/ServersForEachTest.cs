@@ -61,6 +61,23 @@ public sealed class ServersForEachTest
     }
 
     [Fact]
+    public async Task Only_the_databases_and_virtual_hosts_of_the_given_owner_are_removed()
+    {
+        var (postgres, rabbit) = (await TestServers.Postgres(Ct), await TestServers.Rabbit(Ct));
+        var (database, otherDatabase) = (await postgres.NewDatabaseAsync(ct: Ct), await postgres.NewDatabaseAsync(ct: Ct));
+        var (host, otherHost) = (await rabbit.NewVirtualHostAsync(Ct), await rabbit.NewVirtualHostAsync(Ct));
+
+        // Parallel tests have this program's owner too, so a longer prefix stands in for it.
+        await postgres.RemoveDatabasesAsync(new NpgsqlConnectionStringBuilder(database).Database![^32..^4], Ct);
+        await rabbit.RemoveVirtualHostsAsync(host.AbsolutePath[^32..^4], Ct);
+
+        await Should.ThrowAsync<PostgresException>(() => Database.ScalarAsync<int>(database, "select 1", Ct));
+        await Should.ThrowAsync<HttpRequestException>(() => rabbit.NamesAsync(host, Ct));
+        (await Database.ScalarAsync<int>(otherDatabase, "select 1", Ct)).ShouldBe(1);
+        (await rabbit.NamesAsync(otherHost, Ct)).Exchanges.ShouldNotBeEmpty();
+    }
+
+    [Fact]
     public async Task A_shared_server_cannot_be_stopped_by_a_test()
     {
         var postgres = await TestServers.Postgres(Ct);

@@ -102,9 +102,11 @@ public sealed class When_things_change(Chromium chromium)
         List<IPage> tabs = [first.Page];
         while (tabs.Count < 8)
             tabs.Add(await first.Profile.NewPageAsync());
-        await Task.WhenAll(tabs.Select(tab => tab.GotoAsync(first.At("/runs"))));
         foreach (var tab in tabs)
+        {
+            await tab.GotoAsync(first.At("/runs"));
             await Assertions.Expect(tab.Locator($"#run-{run}")).ToContainTextAsync("Awaiting input");
+        }
         await Eventually.Until(() => host.Live == 1, TimeSpan.FromSeconds(10), "one connection of all tabs");
 
         await host.Runs.AnswerAsync(run, "one", "which", "yes", "bob");

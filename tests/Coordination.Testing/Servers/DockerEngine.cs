@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
 using Docker.DotNet.Models;
+using DotNet.Testcontainers.Builders;
 
 namespace Coordination.Testing;
 
@@ -74,6 +75,10 @@ internal static class DockerEngine
         container.HostConfig ??= new HostConfig();
         container.HostConfig.NetworkMode = "host";
     }
+
+    /// <summary>Keeps the data of a server that is never restarted in memory, so that a busy disk does not stall it.</summary>
+    public static ContainerBuilder InMemoryIf(this ContainerBuilder builder, bool condition, string folder) =>
+        condition ? builder.WithTmpfsMount(folder) : builder;
 
     private static HttpClient Connect()
     {

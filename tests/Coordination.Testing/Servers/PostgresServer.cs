@@ -1,5 +1,4 @@
 using DotNet.Testcontainers.Builders;
-using DotNet.Testcontainers.Containers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Testcontainers.PostgreSql;
@@ -31,7 +30,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <param name="ct">Cancels.</param>
     public async Task<string> NewDatabaseAsync(string? template = null, CancellationToken ct = default)
     {
-        var name = $"test_{Guid.NewGuid():N}";
+        var name = $"test_{ResourceNames.Next()}";
         await using var connection = new NpgsqlConnection(ConnectionString);
         await connection.OpenAsync(ct);
         if (template is null)
@@ -103,6 +102,20 @@ public sealed class PostgresServer : IAsyncDisposable
         return connection.PostgreSqlVersion.ToString();
     }
 
+    /// <summary>Drops the databases whose <see cref="ResourceNames"/> begin with the owner.</summary>
+    internal async Task RemoveDatabasesAsync(string owner, CancellationToken ct)
+    {
+        await using var connection = new NpgsqlConnection(ConnectionString);
+        await connection.OpenAsync(ct);
+        await using var list = new NpgsqlCommand(
+            "select array(select datname::text from pg_database where starts_with(datname, $1))",
+            connection
+        );
+        list.Parameters.AddWithValue($"test_{owner}");
+        foreach (var name in (string[])(await list.ExecuteScalarAsync(ct))!)
+            await ExecuteAsync(connection, $"drop database \"{name}\" with (force)", ct);
+    }
+
     private async Task<bool> HasInstallationAsync()
     {
         await using var connection = new NpgsqlConnection(ConnectionString);
@@ -171,7 +184,9 @@ public sealed class PostgresServer : IAsyncDisposable
         var port = FreePort.Next();
         IServerNode started = mode switch
         {
-            ServerMode.Containers when hostNetwork => new ContainerNode(OnHostNetwork(port, user, password, durable)),
+            ServerMode.Containers when hostNetwork => new ContainerNode(
+                OnHostNetwork(port, user, password, durable).InMemoryIf(shared, "/var/lib/postgresql/data").Build()
+            ),
             ServerMode.Containers => new ContainerNode(
                 new PostgreSqlBuilder("postgres:17")
                     .WithLogger(NullLogger.Instance)
@@ -211,7 +226,7 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     // Testcontainers' own builder would wait for published ports.
-    private static IContainer OnHostNetwork(int port, string user, string password, bool durable) =>
+    private static ContainerBuilder OnHostNetwork(int port, string user, string password, bool durable) =>
         new ContainerBuilder("postgres:17")
             .WithLogger(NullLogger.Instance)
             .WithEnvironment("POSTGRES_USER", user)
@@ -219,8 +234,7 @@ public sealed class PostgresServer : IAsyncDisposable
             .WithEnvironment("POSTGRES_DB", "postgres")
             .WithCommand("-c", $"port={port}", "-c", "max_connections=500")
             .WithCommand(Settings(durable))
-            .WithCreateParameterModifier(DockerEngine.UseHostNetwork)
-            .Build();
+            .WithCreateParameterModifier(DockerEngine.UseHostNetwork);
 
     internal static async Task<PostgresServer> AttachAsync(string connectionString, CancellationToken ct)
     {

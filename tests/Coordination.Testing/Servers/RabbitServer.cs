@@ -4,7 +4,6 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using DotNet.Testcontainers.Builders;
-using DotNet.Testcontainers.Containers;
 using Microsoft.Extensions.Logging.Abstractions;
 using RabbitMQ.Client;
 using Testcontainers.RabbitMq;
@@ -38,7 +37,7 @@ public sealed class RabbitServer : IAsyncDisposable
     /// <summary>A new, empty virtual host that nobody else uses.</summary>
     public async Task<Uri> NewVirtualHostAsync(CancellationToken ct = default)
     {
-        var name = $"test-{Guid.NewGuid():N}";
+        var name = $"test-{ResourceNames.Next()}";
         await PutAsync($"api/vhosts/{name}", new { description = "a test" }, ct);
         var everything = new
         {
@@ -157,6 +156,19 @@ public sealed class RabbitServer : IAsyncDisposable
             await node.DisposeAsync();
     }
 
+    /// <summary>Deletes the virtual hosts whose <see cref="ResourceNames"/> begin with the owner.</summary>
+    internal async Task RemoveVirtualHostsAsync(string owner, CancellationToken ct)
+    {
+        using var list = await AskAsync(() => management.GetAsync(new Uri("api/vhosts?columns=name", UriKind.Relative), ct));
+        var hosts = await list.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(ct);
+        var names = hosts.EnumerateArray().Select(host => host.GetProperty("name").GetString()!);
+        foreach (var name in names.Where(name => name.StartsWith($"test-{owner}", StringComparison.Ordinal)))
+        {
+            using var answer = await AskAsync(() => management.DeleteAsync(new Uri($"api/vhosts/{name}", UriKind.Relative), ct));
+            answer.EnsureSuccessStatusCode();
+        }
+    }
+
     private IServerNode Node =>
         node
         ?? throw new InvalidOperationException(
@@ -178,7 +190,9 @@ public sealed class RabbitServer : IAsyncDisposable
             managementPort = FreePort.Next();
         IServerNode started = mode switch
         {
-            ServerMode.Containers when hostNetwork => new ContainerNode(OnHostNetwork(port, managementPort, user, password)),
+            ServerMode.Containers when hostNetwork => new ContainerNode(
+                OnHostNetwork(port, managementPort, user, password).InMemoryIf(shared, "/var/lib/rabbitmq/mnesia").Build()
+            ),
             // The ports are fixed, not left to Docker: Docker gives a container other ports at each start.
             ServerMode.Containers => new ContainerNode(
                 new RabbitMqBuilder("rabbitmq:4-management")
@@ -218,7 +232,7 @@ public sealed class RabbitServer : IAsyncDisposable
 
     // On the host's network each of a node's ports must be its own: clients, management, metrics, Erlang's name server and the
     // cluster's. Testcontainers' own builder would wait for published ports.
-    private static IContainer OnHostNetwork(int port, int managementPort, string user, string password)
+    private static ContainerBuilder OnHostNetwork(int port, int managementPort, string user, string password)
     {
         var configuration = $"""
             listeners.tcp.default = 127.0.0.1:{port}
@@ -236,8 +250,7 @@ public sealed class RabbitServer : IAsyncDisposable
             .WithEnvironment("ERL_EPMD_PORT", $"{FreePort.Next()}")
             .WithEnvironment(ErlangArguments, IdleSchedulersRest)
             .WithResourceMapping(Encoding.UTF8.GetBytes(configuration), "/etc/rabbitmq/conf.d/90-ports.conf")
-            .WithCreateParameterModifier(DockerEngine.UseHostNetwork)
-            .Build();
+            .WithCreateParameterModifier(DockerEngine.UseHostNetwork);
     }
 
     internal static async Task<RabbitServer> AttachAsync(string address, CancellationToken ct)
