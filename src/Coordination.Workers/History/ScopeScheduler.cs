@@ -201,7 +201,8 @@ internal sealed partial class ScopeScheduler
         if (IsSuspended && Settings.Suspension.Signal is { } signal)
         {
             Settings.Suspension.Throwing(signal, effect);
-            return signal;
+            // The enclosing call counts as suspended only if this very signal escapes from it.
+            return effect?.SuspendedBy ?? signal;
         }
 
         return Stop.IsCancellationRequested

@@ -13,8 +13,9 @@ public sealed class The_call_pipeline
         public ValueTask<GateVerdict> AdmitAsync(PlannedCall call, CancellationToken cancellationToken) => new(decide());
     }
 
-    private EffectSession Behind(GateVerdict last) =>
-        new(
+    private async Task<EffectSession> BehindAsync(GateVerdict last)
+    {
+        var session = new EffectSession(
             new SessionSettings
             {
                 Command = ExecuteCommand.From(WorkerNode.Order("one")),
@@ -34,6 +35,9 @@ public sealed class The_call_pipeline
             },
             new MemoryJournal(TimeProvider.System)
         );
+        await session.ResumeAsync(CancellationToken.None);
+        return session;
+    }
 
     private Task<int> CallAsync(EffectSession session, Func<int> result) =>
         session.PerformAsync(
@@ -50,7 +54,7 @@ public sealed class The_call_pipeline
     [Fact]
     public async Task Settles_what_a_gate_holds_with_the_usage_and_asks_no_gate_for_a_replay()
     {
-        var session = Behind(GateVerdict.Admitted);
+        var session = await BehindAsync(GateVerdict.Admitted);
 
         await CallAsync(session, () => 7);
         await CallAsync(session, () => 8);
@@ -61,7 +65,7 @@ public sealed class The_call_pipeline
     [Fact]
     public async Task Settles_what_a_gate_holds_when_the_call_fails()
     {
-        await Should.ThrowAsync<EffectFailure>(CallAsync(Behind(GateVerdict.Admitted), () => throw new PermanentFailure("no")));
+        await Should.ThrowAsync<EffectFailure>(CallAsync(await BehindAsync(GateVerdict.Admitted), () => throw new PermanentFailure("no")));
 
         settled.Select(end => (end.WasMade, end.Outcome!.Status)).ShouldBe([(true, "failed")]);
     }
@@ -71,7 +75,9 @@ public sealed class The_call_pipeline
     {
         var failure = new EffectFailure("pay@1", ReasonCode.AdmissionDenied, retryable: false);
 
-        (await Should.ThrowAsync<EffectFailure>(CallAsync(Behind(new GateVerdict.Refuse(failure)), () => 7))).ShouldBeSameAs(failure);
+        (await Should.ThrowAsync<EffectFailure>(CallAsync(await BehindAsync(new GateVerdict.Refuse(failure)), () => 7))).ShouldBeSameAs(
+            failure
+        );
 
         (calls, settled.Single()).ShouldBe((0, new CallEnd(WasMade: false, null)));
     }
@@ -80,7 +86,7 @@ public sealed class The_call_pipeline
     public async Task Records_the_suspension_of_a_gate_so_that_the_agent_cannot_swallow_it()
     {
         var wait = new Wait.Backoff(DateTimeOffset.UnixEpoch, "busy");
-        var session = Behind(new GateVerdict.Suspend(wait));
+        var session = await BehindAsync(new GateVerdict.Suspend(wait));
 
         await Should.ThrowAsync<SuspendSignal>(CallAsync(session, () => 7));
 
