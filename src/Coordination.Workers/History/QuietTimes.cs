@@ -17,8 +17,9 @@ internal sealed class QuietTimes
     private readonly ConcurrentDictionary<(Guid, string), (int Progress, int WakeUps, TimeSpan Quiet)> steps = new();
 
     /// <inheritdoc cref="ReplaySettings.QuietTime"/>
+    /// <remarks>A step of an earlier release stores no history, so each of its executions begins with less progress than the last one reached.</remarks>
     public TimeSpan Of(Guid runId, string stepId, int progress) =>
-        steps.TryGetValue((runId, stepId), out var last) && last.Progress == progress && last.WakeUps <= MaxWakeUps ? last.Quiet : Shortest;
+        steps.TryGetValue((runId, stepId), out var last) && last.Progress >= progress && last.WakeUps <= MaxWakeUps ? last.Quiet : Shortest;
 
     /// <inheritdoc cref="ReplaySettings.LateCall"/>
     public bool LateCall(Guid runId, string stepId, int progress, TimeSpan quiet)
