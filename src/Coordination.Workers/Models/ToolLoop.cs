@@ -15,7 +15,6 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
     /// <param name="model">The journaled model.</param>
     /// <param name="session">The attempt's effects.</param>
-    /// <param name="reads">The attempt's reads by models.</param>
     /// <param name="approve">Asks a person about a call. Returns its number among equal calls, or null if the person has rejected it.</param>
     public ToolLoop(IChatClient model, EffectSession session, Func<string, IDictionary<string, object?>, Task<int?>> approve)
         : base(model)
