@@ -1,4 +1,3 @@
-using Coordination.Contracts.V1;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
