@@ -85,7 +85,7 @@ internal static class RunEndpoints
             {
                 var size = Page.Size(limit);
                 var file = (await page.FileAsync(id, stop)).AsOf(at);
-                var rows = await page.JournalAsync(file, after ?? 0, size + 1, stop);
+                var rows = await page.JournalAsync(file, after ?? 0, size + 1, stop, withHistory: true);
                 return Answer.Of(
                     rows.Count > size ? new JournalPage([.. rows.Take(size)], rows[size - 1].Seq) : new JournalPage(rows, null)
                 );
@@ -329,7 +329,7 @@ internal static class RunEndpoints
         }
         var journal = new List<JournalRow>();
         while (
-            await page.JournalAsync(file, journal.Count == 0 ? 0 : journal[^1].Seq, 1_000, stop) is { Count: > 0 } more
+            await page.JournalAsync(file, journal.Count == 0 ? 0 : journal[^1].Seq, 1_000, stop, withHistory: true) is { Count: > 0 } more
             && journal.Count < 20_000
         )
             journal.AddRange(more);

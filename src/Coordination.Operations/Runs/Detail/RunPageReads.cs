@@ -159,17 +159,20 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     /// <param name="limit">So many at most.</param>
     /// <param name="cancellationToken">Gives it up.</param>
     /// <param name="step">Those of one step; null: of all.</param>
+    /// <param name="withHistory">Includes the records that only a replay reads.</param>
     public Task<IReadOnlyList<JournalRow>> JournalAsync(
         RunFile file,
         long after,
         int limit,
         CancellationToken cancellationToken,
-        string? step = null
+        string? step = null,
+        bool withHistory = false
     ) =>
         reads.QueryAsync(
             new Statement(
                 "SELECT seq, at, kind, step_id, compensating, attempt, worker, tool, class, effect_key, status, code, detail, model, input_tokens, output_tokens, "
                     + $"cost_micro_usd, duration_ms, trace_id FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND seq > @after{(file.Moment is null ? "" : " AND at <= @until")}{(step is null ? "" : " AND step_id = @step")} "
+                    + (withHistory ? "" : $"AND {StepActivity.IsNotHistory} ")
                     + "ORDER BY seq LIMIT @limit",
                 [
                     ("run", file.Run.RunId, ColumnKind.Uuid),
@@ -290,6 +293,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
                 WHERE run_id = @run AND step_id = @step{(
                     file.Moment is null ? "" : " AND at <= @until"
                 )} AND (length(args) > 0 OR result IS NOT NULL)
+                  AND seq IN (SELECT seq FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND {StepActivity.IsNotHistory})
                 ORDER BY seq DESC LIMIT {MostBodies}
                 """,
                 [("run", file.Run.RunId, ColumnKind.Uuid), ("step", step, ColumnKind.Text), .. Until(file)]

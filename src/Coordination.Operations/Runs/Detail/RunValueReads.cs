@@ -145,7 +145,8 @@ internal sealed class RunValueReads(Reads reads)
                   FROM (SELECT seq, step_id, at, kind, tool, effect_key, args_hash, status, detail,
                       CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
                       CASE WHEN effect_key IS NOT NULL THEN result END AS result
-                    FROM {sql.Table("effect_journal")} WHERE run_id = @run AND NOT compensating ORDER BY seq LIMIT {MaxRecords}) j) sized
+                    FROM {sql.Table("effect_journal")} WHERE run_id = @run AND NOT compensating AND {StepActivity.IsNotHistory}
+                    ORDER BY seq LIMIT {MaxRecords}) j) sized
                 ORDER BY seq
                 """,
                 id

@@ -27,6 +27,7 @@ internal sealed class StepRecordReads(Reads reads)
                 FROM (SELECT j.*, b.args, b.result, sum(coalesce(length(b.args), 0) + coalesce(length(b.result), 0)) OVER (ORDER BY j.seq) AS bytes
                   FROM {sql.Table("coord_v1_journal")} j JOIN {sql.Table("monitor_journal_body")} b ON b.run_id = j.run_id AND b.seq = j.seq
                   WHERE j.run_id = @run AND j.step_id = @step{(file.Moment is null ? "" : " AND j.at <= @until")}
+                    AND {StepActivity.IsNotHistory}
                   ORDER BY j.seq LIMIT {MaxRecords + 1}) AS records
                 ORDER BY seq
                 """,

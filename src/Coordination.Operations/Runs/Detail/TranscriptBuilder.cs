@@ -69,7 +69,7 @@ internal sealed class TranscriptBuilder
     {
         if (record.Code is not null)
             entries.Add(EntryOf(record) with { Note = $"{record.Code}: {record.Detail}" });
-        else if (record is { Result: not null, Tool: not JournalKind.HistoryTool })
+        else if (record.Result is not null)
             entries.Add(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
     }
 

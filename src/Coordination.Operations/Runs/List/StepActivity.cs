@@ -23,6 +23,9 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>One of the differences with which a replay went on; null if there was none.</summary>
     public string? Divergence { get; init; }
 
+    /// <summary>Excludes the records that only a replay reads, so that they do not count toward the limits of a page.</summary>
+    public const string IsNotHistory = $"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')";
+
     public static async Task<ILookup<Guid, StepActivity>> ReadAsync(IQueries link, Guid[] runs, CancellationToken cancellationToken)
     {
         const string Answer = "model IS NOT NULL";
@@ -35,7 +38,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
                 $"""
                 SELECT run_id, step_id, {Sum(Answer)}, {Sum(Answer, "input_tokens")}, {Sum(Answer, "output_tokens")},
                   {Sum($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")},
-                  {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, count(*),
+                  {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, {Sum(IsNotHistory)},
                   min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END)
                 FROM {sql.Table("coord_v1_journal")} WHERE {sql.AnyOf("run_id", "@runs")} AND NOT compensating
                 GROUP BY run_id, step_id ORDER BY min(seq)
