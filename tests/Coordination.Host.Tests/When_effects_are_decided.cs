@@ -50,7 +50,7 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         post.Mails(run).ShouldBe(1);
         (await AskAsync($"effects list --run {run} --status succeeded --json")).Json.GetArrayLength().ShouldBe(2);
         (await AskAsync($"journal show {run}")).Out.ShouldContain($"{Environment.UserName} said: happened: seen");
-        (await AskAsync($"journal verify {run}")).Out.ShouldStartWith("6 records verified, intact.");
+        (await AskAsync($"journal verify {run}")).Out.ShouldStartWith("8 records verified, intact.");
     }
 
     [Fact]
@@ -206,14 +206,22 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         var whole = await AskAsync($"journal verify {run} --json");
         whole.ExitCode.ShouldBe(ExitCode.Ok, whole.Error);
         whole.Json.GetProperty("whole").GetBoolean().ShouldBeTrue();
-        whole.Json.GetProperty("records").GetInt64().ShouldBe(5);
+        whole.Json.GetProperty("records").GetInt64().ShouldBe(7);
         var lines = (await AskAsync($"journal show {run} --json")).Json;
         lines
             .EnumerateArray()
             .Select(line =>
                 $"{line.GetProperty("seq")} {line.GetProperty("kind")} {(line.TryGetProperty("status", out var status) ? status : "")}".TrimEnd()
             )
-            .ShouldBe(["1 intent", "2 outcome succeeded", "3 intent", "4 outcome unknown", "5 outcome indoubt"]);
+            .ShouldBe([
+                "1 decision",
+                "2 intent",
+                "3 outcome succeeded",
+                "4 decision",
+                "5 intent",
+                "6 outcome unknown",
+                "7 outcome indoubt",
+            ]);
 
         await post.TamperAsync($"UPDATE coordination.effect_journal SET detail = 'all is well' WHERE run_id = '{run}' AND seq = 4");
 

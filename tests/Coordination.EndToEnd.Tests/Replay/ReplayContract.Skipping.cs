@@ -77,6 +77,62 @@ public abstract partial class ReplayContract
     }
 
     [Fact]
+    public async Task Parallel_branches_keep_their_own_ids()
+    {
+        var run = await Fleet.SubmitAsync(
+            async (context, _) =>
+            {
+                async Task BranchAsync(string name)
+                {
+                    await NextAsync(context, name);
+                    await ActAsync(context, $"{name} {context.NewId()}");
+                }
+
+                await Task.WhenAll(BranchAsync("remind"), BranchAsync("chat"));
+                return await NextAsync(context);
+            }
+        );
+
+        await ChatAsync(run, "");
+        await ActsAsync(1);
+        await Fleet.SendAsync(run, "", name: "remind");
+        await ActsAsync(2);
+        await ChatAsync(run, "end");
+
+        await Fleet.OutputAsync(run);
+        Acts.Select(act => act.Split(' ')[0]).ShouldBe(["chat", "remind"]);
+    }
+
+    [Fact]
+    public async Task Each_read_of_the_budget_inside_an_effect_is_fresh()
+    {
+        var page = new EffectTool("page", EffectClass.Keyed) { Scope = ["number"], MostCostUsd = 1 };
+        var job = Fleet.JobOf(
+            (context, _) =>
+                context.Effect(
+                    "report",
+                    EffectClass.Idempotent,
+                    null,
+                    async (_, token) =>
+                    {
+                        List<int> left = [];
+                        for (var number = 0; number < 3; number++)
+                        {
+                            left.Add((int)(await context.BudgetLeftAsync(token)).Usd!.Value);
+                            await context.Effect(page, new { number }, (_, _) => Task.CompletedTask);
+                        }
+
+                        return string.Join(' ', left);
+                    }
+                )
+        );
+
+        var run = await Fleet.Runs.SubmitAsync(Plan.Named("report").Step("one", "listener", job).Budget(usd: 5), cancellationToken: Token);
+
+        (await Fleet.OutputAsync(run)).ShouldBe("5 4 3");
+    }
+
+    [Fact]
     public async Task An_id_between_Kept_and_its_loop_keeps_its_value()
     {
         var run = await Fleet.SubmitAsync(

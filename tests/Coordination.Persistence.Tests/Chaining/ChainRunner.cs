@@ -22,10 +22,15 @@ internal sealed class ChainRunner : IEarlyHandOver
         List<(SentMessage Message, long? OutboxId)> due = [.. plan.Messages.Select(one => (Register(one, round, null), (long?)null))];
         while (due.Count > 0)
         {
-            store.Units.Together(
-                [.. due.SelectMany(one => one.Message.Plan.Copies.Select(tries => (one.Message, one.OutboxId, Tries: tries)))],
-                copy => round.Running.Enqueue(DeliverAsync(copy.Message, copy.OutboxId, copy.Tries))
-            );
+            var copies = due.SelectMany(one =>
+                    one.Message.Plan.Copies.Select(tries =>
+                        (one.Message, one.OutboxId, Tries: tries, Started: new TaskCompletionSource<Task>())
+                    )
+                )
+                .ToList();
+            // Another thread may start a copy after Together has returned.
+            copies.ForEach(copy => round.Running.Enqueue(copy.Started.Task.Unwrap()));
+            store.Units.Together(copies, copy => copy.Started.SetResult(DeliverAsync(copy.Message, copy.OutboxId, copy.Tries)));
             while (round.Running.TryDequeue(out var running))
             {
                 await running;

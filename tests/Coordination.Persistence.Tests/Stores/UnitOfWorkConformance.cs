@@ -168,9 +168,10 @@ public abstract partial class UnitOfWorkConformance
         await using var store = await StoreAsync();
         var (table, id) = (store.Sql.Table("taken"), store.Sql.IsEmbedded ? "TEXT" : "uuid");
         await store.Units.ExecuteAsync(new Statement($"CREATE TABLE {table} (id {id} PRIMARY KEY, place text NOT NULL UNIQUE)"), Ct);
-        var rows = new List<InsertedRow>();
+        var rows = new InsertedRow[6];
         var heard = new List<(int Unit, bool Ours)>();
-        var commits = new List<Task>();
+        // On a busy machine, another thread starts some of the units, possibly after Together has returned.
+        var commits = Array.ConvertAll(rows, _ => new TaskCompletionSource<Task>());
         store.Units.Together(
             Enumerable.Range(0, 6).ToList(),
             i =>
@@ -195,12 +196,12 @@ public abstract partial class UnitOfWorkConformance
                         heard.Add((i, row.At is not null));
                     }
                 });
-                rows.Add(row);
-                commits.Add(work.CommitAsync(Ct));
+                rows[i] = row;
+                commits[i].SetResult(work.CommitAsync(Ct));
             }
         );
 
-        await Task.WhenAll(commits);
+        await Task.WhenAll(commits.Select(commit => commit.Task.Unwrap()));
         heard.Count.ShouldBe(6);
         heard.Count(one => one.Ours).ShouldBe(5);
         heard.Where(one => one.Unit is 0 or 5).Count(one => one.Ours).ShouldBe(1);

@@ -49,7 +49,7 @@ public abstract partial class EffectContract
         TimeProvider.System.GetElapsedTime(expired).ShouldBeLessThan(TimeSpan.FromSeconds(5));
         sink.Calls.Count.ShouldBe(12);
         sink.Calls.Select(call => call.Key).Distinct().Count().ShouldBe(12);
-        JournalChain.Fault(await JournalAsync(heir, step.RunId)).ShouldBeNull();
+        JournalChain.Fault(await WholeJournalAsync(heir, step.RunId)).ShouldBeNull();
         wake.SetResult();
     }
 
@@ -285,7 +285,7 @@ public abstract partial class EffectContract
         taken.Distinct().ShouldHaveSingleItem();
         taken[0].Item2.ShouldNotBe(taken[0].Item3);
         sink.Calls.Count.ShouldBe(1);
-        JournalChain.Fault(await JournalAsync(node, step.RunId)).ShouldBeNull();
+        JournalChain.Fault(await WholeJournalAsync(node, step.RunId)).ShouldBeNull();
     }
 
     [Fact, Trait("req", "RTY-14")]

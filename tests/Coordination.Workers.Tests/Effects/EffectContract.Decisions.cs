@@ -311,6 +311,6 @@ public abstract partial class EffectContract
         await node.DeliverAsync(Again(step));
         await Eventually.Until(async () => (await node.AnswersAsync(step.RunId)).Count == 2, WorkerNode.Patience, "the second answer");
         (await node.AnswersAsync(step.RunId))[1].ShouldBeOfType<StepCompleted>();
-        JournalChain.Fault(await JournalAsync(node, step.RunId)).ShouldBeNull();
+        JournalChain.Fault(await WholeJournalAsync(node, step.RunId)).ShouldBeNull();
     }
 }

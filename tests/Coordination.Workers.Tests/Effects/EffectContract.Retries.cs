@@ -312,6 +312,13 @@ public abstract partial class EffectContract
                 }
 
                 await node.DeliverAsync(step);
+                // On a slow machine, no step would get past its refused call within the pause.
+                await Eventually.Until(
+                    () => pause >= 10 || ends.Keys.Count(call => call.Run == step.RunId) > Refused,
+                    WorkerNode.Patience,
+                    "the refused call",
+                    token
+                );
                 await Task.Delay(pause, token);
                 await CancelAsync(node, step);
                 await Eventually.Until(

@@ -63,7 +63,10 @@ public abstract partial class EffectContract : IAsyncLifetime
 
     /// <summary>Returns the records about effects, without the history.</summary>
     private protected static async Task<IReadOnlyList<JournalRecord>> JournalAsync(WorkerNode node, Guid runId) =>
-        [.. (await node.Get<JournalReader>().OfRunAsync(runId, 0, 1_000, Token)).Where(record => record.Tool != JournalKind.HistoryTool)];
+        [.. (await WholeJournalAsync(node, runId)).Where(record => record.Tool != JournalKind.HistoryTool)];
+
+    private static Task<IReadOnlyList<JournalRecord>> WholeJournalAsync(WorkerNode node, Guid runId) =>
+        node.Get<JournalReader>().OfRunAsync(runId, 0, 1_000, Token);
 
     private protected static ExecuteCommand Again(ExecuteStep order, int attempt = 2, string? question = null, object? answer = null) =>
         ExecuteCommand.From(order) with
@@ -100,7 +103,7 @@ public abstract partial class EffectContract : IAsyncLifetime
         after.Select(r => (r.Kind, r.Status)).ShouldBe([("intent", null), ("outcome", "succeeded")]);
         after[0].Tool.ShouldBe("refund@1");
         System.Text.Encoding.UTF8.GetString(after[0].Args!).ShouldBe("""{"cents":4200,"order":7}""");
-        JournalChain.Fault(after).ShouldBeNull();
+        JournalChain.Fault(await WholeJournalAsync(node, order.RunId)).ShouldBeNull();
     }
 
     private ExecuteStep? order;
