@@ -113,12 +113,12 @@ public abstract partial class ReplayContract
                     "report",
                     EffectClass.Idempotent,
                     null,
-                    async (_, token) =>
+                    async (_, _) =>
                     {
                         List<int> left = [];
                         for (var number = 0; number < 3; number++)
                         {
-                            left.Add((int)(await context.BudgetLeftAsync(token)).Usd!.Value);
+                            left.Add((int)(await context.BudgetLeftAsync()).Usd!.Value);
                             await context.Effect(page, new { number }, (_, _) => Task.CompletedTask);
                         }
 
