@@ -86,12 +86,11 @@ internal sealed partial class EffectSession : IStepCommands
 
     public Task SleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken) =>
         ScheduleAsync(
-            new Request(RequestKind.Sleep, isTimeLimit ? "limit" : "sleep"),
+            new Request(RequestKind.Sleep, isTimeLimit ? PendingCall.TimeLimitName : "sleep"),
             added => added with { Value = EndOfSleep(duration) },
             async call =>
             {
                 var end = DateTimeOffset.Parse(call.Request.Value!, CultureInfo.InvariantCulture);
-                call.IsTimeLimit = isTimeLimit;
                 if (call.Recorded is null)
                 {
                     call.Token.ThrowIfCancellationRequested();

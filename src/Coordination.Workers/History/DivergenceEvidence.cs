@@ -68,7 +68,7 @@ internal sealed class DivergenceEvidence(StepHistory history, RequestMatcher mat
 
     /// <summary>Whether <see cref="ReplayGuard"/> asks a person about the call, or has asked about the same divergence.</summary>
     private bool IsForReplayGuard(Request call, List<RequestState> acts) =>
-        FreshResults.Any(fresh => fresh is { Request.Kind: RequestKind.Model, Completion: not null })
+        FreshResults.Any(fresh => fresh is { Request.Kind: RequestKind.Model, Completion.Threw: false })
         && (
             acts.Exists(act =>
                 act.Request.Kind == call.Kind

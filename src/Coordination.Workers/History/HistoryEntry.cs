@@ -34,7 +34,7 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>The key of the effect whose call made the request; null for the agent's own code.</summary>
     public string? Scope { get; init; }
 
-    /// <summary>Stands for the enclosing named branches and tool call.</summary>
+    /// <summary>Stands for the enclosing named branches and, after a slash, the tool call.</summary>
     public string? Branch { get; init; }
 
     /// <summary>The model that a prompt addresses. A request that names none matches any.</summary>
@@ -65,6 +65,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     public bool IsSuppressed { get; init; }
 
     internal (RequestKind, string, string?, string?) Identity => (Kind, Name, Hash, Branch);
+
+    /// <summary>The named branches around the tool call; null outside a tool call.</summary>
+    internal string? BranchOfToolCall => Branch?.Split('/') is [var named, _] ? named : null;
 
     /// <summary>Whether only its position in a flow distinguishes the request from equal ones that have other results.</summary>
     internal bool IsNameless =>

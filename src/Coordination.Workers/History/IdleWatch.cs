@@ -129,7 +129,7 @@ internal sealed class IdleWatch(StepScheduler step)
             return false;
         }
 
-        foreach (var call in scope.Open)
+        foreach (var call in scope.Open.Where(call => !(call is { IsTimeLimit: true, AwaitsCancellation: true } && scope.Replay.IsOver)))
         {
             if (call.State == CallState.Waiting && !(call.Request.IsWait && call.Token.IsCancellationRequested))
             {

@@ -25,6 +25,11 @@ internal sealed record Nondeterminism(string Subject, string Description, params
     /// <summary>The difference without any arguments, for the log and the run's mark.</summary>
     public string Summary { get; private init; } = Description;
 
+    private string Heading { get; init; } = "The step's replay differs from its history.";
+
+    /// <summary>The code with which a replay ends the hold.</summary>
+    private string Remedy { get; init; } = "the earlier code";
+
     /// <summary>Whether a person has given this answer about a subject, or about any subject.</summary>
     public static bool IsAnswered(IReadOnlyDictionary<string, JsonElement> answers, string answer, string? subject = null) =>
         answers.Any(one =>
@@ -52,10 +57,16 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             Digest.Of(string.Join(',', required.Select(request => $"{request.Number}"))),
             $"Request {expected.Number} was {Describe(expected)}, and the agent now {now}. "
                 + $"It has not requested again: {string.Join(", ", required.Take(MaxListed).Select(Describe))}{more}.",
-            [.. keep, (Continue, "the step goes on without these; they stand, and new effects are made in addition to them")]
+            [
+                .. keep,
+                (
+                    Continue,
+                    "the step goes on without these; they stand, and new effects are made in addition to them, but an effect with the same key and other arguments fails with IDEMPOTENCY_CONFLICT"
+                ),
+            ]
         )
         {
-            Summary = $"The replay went on without request {expected.Number}, {Describe(expected with { Arguments = null })}.",
+            Summary = $"The replay left out request {expected.Number}, {Describe(expected with { Arguments = null })}.",
         };
     }
 
@@ -67,13 +78,24 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             (Continue, "every request after a checkpoint counts as new")
         );
 
+    public static Nondeterminism UndeclaredFallback(Request failed, Request act) =>
+        new(
+            $"fallback-{failed.Number}",
+            $"The agent caught the failure of {Describe(failed)}, went on to {Describe(act)}, and returned without calling Missing. A retry could make both.",
+            (Continue, "the failed call is retried, and the later acts stand")
+        )
+        {
+            Heading = "The step cannot be retried safely.",
+            Remedy = "code that calls Missing",
+        };
+
     public static Nondeterminism Unreadable(Request request, string problem) =>
         new($"result-{request.Number}", $"The recorded result of {Describe(request)} cannot be used: {problem}");
 
     /// <summary>Returns what ends the execution. A compensation cannot ask a person, so it only retries, and a vote abstains.</summary>
     public Exception ToSignal(SchedulerSettings settings)
     {
-        var text = $"The step's replay differs from its history. {Description}";
+        var text = $"{Heading} {Description}";
         if (settings.Command is VoteCommand || IsAnswered(settings.Answers, Fail, Subject))
         {
             return new PermanentFailure(text, ReasonCode.IdempotencyConflict);
@@ -96,7 +118,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             .First(one => !settings.Answers.ContainsKey(one));
         return new InputRequiredException(
             id,
-            $"{text}\nThe step is held, and has not acted on the difference. It continues by itself once a worker with the earlier code replays it. Or answer:"
+            $"{text}\nThe step is held, and has not acted on the difference. It continues by itself once a worker with {Remedy} replays it. Or answer:"
                 + string.Concat(ways.Select(way => $"\n\"{way.Answer}\": {way.Consequence}.")),
             new JsonObject { ["type"] = "string", ["enum"] = new JsonArray([.. ways.Select(way => JsonValue.Create(way.Answer))]) },
             openFor: null

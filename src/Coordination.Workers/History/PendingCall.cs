@@ -16,6 +16,8 @@ internal enum CallState
 /// <summary>An awaited request whose end the agent has not seen yet. The scheduler's lock guards it.</summary>
 internal abstract class PendingCall(RequestState entry, CancellationToken token)
 {
+    public const string TimeLimitName = "limit";
+
     public RequestState Entry => entry;
     public Request Request => entry.Request;
 
@@ -46,7 +48,10 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     public bool HasReaction { get; set; }
 
     /// <summary>Whether the call only limits other work, so that it never suspends the step by itself.</summary>
-    public bool IsTimeLimit { get; set; }
+    public bool IsTimeLimit => Request is { Kind: RequestKind.Sleep, Name: TimeLimitName };
+
+    /// <summary>Whether the call was cancelled in an earlier execution, and this one has not cancelled it yet.</summary>
+    public bool AwaitsCancellation => State == CallState.Queued && Recorded?.CancelledAfterMs is not null && !token.IsCancellationRequested;
 
     /// <summary>Whether the caller blocks its thread until the call ends.</summary>
     public bool IsBlocking { get; set; }

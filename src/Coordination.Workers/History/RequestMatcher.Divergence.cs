@@ -31,6 +31,18 @@ internal sealed partial class RequestMatcher
         : request.Kind == RequestKind.Question ? first
         : Bypassed(request).FirstOrDefault(state => state.Request.Identity == request.Identity);
 
+    /// <summary>A fresh model answer has new call ids. Returns the equal request that a tool call of the replaced answer has made.</summary>
+    private RequestState? OfReplacedAnswer(Request request) =>
+        IsStrict || request.BranchOfToolCall is not { } branch
+            ? null
+            : Unmatched
+                .SkipWhile(state => state is not ({ Request.Kind: RequestKind.Model } and ({ IsExcused: true } or { IsUnordered: true })))
+                .FirstOrDefault(state =>
+                    (state.Request.Kind, state.Request.Name, state.Request.Hash, state.Request.Model)
+                        == (request.Kind, request.Name, request.Hash, request.Model)
+                    && state.Request.BranchOfToolCall == branch
+                );
+
     private int OriginOf(Request request) => history.Find(request.After)?.Request.Origin ?? request.After;
 
     /// <summary>Returns the unmatched requests that continue the flow from the position at which it left its recorded path, oldest first.</summary>

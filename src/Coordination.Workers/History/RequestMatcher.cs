@@ -66,6 +66,11 @@ internal sealed partial class RequestMatcher
         HasLagged |= request.LagMs > 0;
         var skip = request.Kind == RequestKind.CheckpointRead ? null : skips.GetValueOrDefault(request.After);
         var found = skip is null ? null : First(byPlace.GetValueOrDefault((skip.Checkpoint.Number, request.Identity)), request);
+        foreach (var checkpoint in skip?.Enclosing ?? [])
+        {
+            found ??= First(byPlace.GetValueOrDefault((checkpoint, request.Identity)), request);
+        }
+
         found ??= First(byPlace.GetValueOrDefault((request.After, request.Identity)), request);
         if (skip?.Repeated(request, found) is { } repeated)
         {
@@ -73,6 +78,7 @@ internal sealed partial class RequestMatcher
         }
 
         found ??= request.IsNameless ? Inherited(request) : First(byIdentity.GetValueOrDefault(request.Identity), request);
+        found ??= OfReplacedAnswer(request);
         found ??= KeepsAnswers ? Changed(request) : null;
         if (skip?.Leave(request, found, unmatched) is { } ambiguous)
         {
@@ -149,7 +155,10 @@ internal sealed partial class RequestMatcher
             places,
             IgnoresSkipped ? [] : [.. before?.FirstTurn ?? [], .. firstTurn],
             [.. Unmatched.Where(state => state.Number > checkpoint.Number && places.Contains(state.Request.After))]
-        );
+        )
+        {
+            Enclosing = before is null ? [] : [before.Checkpoint.Number, .. before.Enclosing],
+        };
         foreach (var place in places)
         {
             skips[place] = skip;

@@ -17,6 +17,9 @@ internal sealed partial class ScopeReplay
     /// <summary>The calls whose recorded completions are in <see cref="ordered"/>, and the others that have one.</summary>
     private readonly Dictionary<RequestState, PendingCall> inOrder = [];
     private readonly PriorityQueue<PendingCall, int> outOfOrder = new();
+
+    /// <summary>The losers of races whose winners the code makes afresh. Delivering their cancellations first would let them win.</summary>
+    private readonly List<PendingCall> postponed = [];
     private readonly List<HistoryEntry> staged = [];
 
     public ScopeReplay(StepScheduler step, string? scope)
@@ -117,6 +120,16 @@ internal sealed partial class ScopeReplay
     /// <summary>Returns the call whose recorded completion is next, or null if the code has not requested it yet.</summary>
     public PendingCall? Next()
     {
+        while (outOfOrder.TryPeek(out var loser, out _) && loser is { AwaitsCancellation: true, Entry.IsUnordered: true })
+        {
+            postponed.Add(outOfOrder.Dequeue());
+        }
+
+        if (TakePostponed(call => !call.AwaitsCancellation) is { } cancelled)
+        {
+            return cancelled;
+        }
+
         var head = Head;
         if (outOfOrder.TryPeek(out var other, out var position) && (head is null || (position < head.Position && !other.Entry.IsUnordered)))
         {
@@ -124,17 +137,21 @@ internal sealed partial class ScopeReplay
         }
 
         // The code may check its token after a cancellation, so the token fires first, as it did before.
-        if (
-            head is null
-            || !inOrder.TryGetValue(head, out var call)
-            || (call.Recorded!.CancelledAfterMs is not null && !call.CallerToken.IsCancellationRequested)
-        )
+        if (head is null || !inOrder.TryGetValue(head, out var call) || call.AwaitsCancellation)
         {
             return null;
         }
 
         undelivered.Remove(head);
         inOrder.Remove(head);
+        return call;
+    }
+
+    /// <summary>Removes and returns the first postponed cancellation that meets the condition.</summary>
+    public PendingCall? TakePostponed(Predicate<PendingCall> condition)
+    {
+        var call = postponed.Find(condition);
+        postponed.Remove(call!);
         return call;
     }
 
@@ -216,7 +233,7 @@ internal sealed partial class ScopeReplay
             required.ConvertAll(state => state.Request with { Arguments = step.Settings.ArgumentsOf(state.Request) })
         );
 
-    private bool IsAccepted(Nondeterminism difference) =>
+    public bool IsAccepted(Nondeterminism difference) =>
         Nondeterminism.IsAnswered(step.Settings.Answers, Nondeterminism.Continue, difference.Subject);
 
     /// <summary>A wait that follows an unrecorded await is expected too, because its event may precede that of a wait which is requested sooner.</summary>

@@ -178,9 +178,18 @@ internal sealed partial class ScopeScheduler
 
         if (hasReturned)
         {
-            Hold(Replay.UndoChanges(actual: null));
+            Hold(Replay.UndoChanges(actual: null) ?? UndeclaredFallback());
             isClosed = true;
             return Wake;
+        }
+
+        // With no call in flight, nothing is about to cancel the loser. A time limit that was met stays met.
+        if (
+            open.All(other => other.AwaitsCancellation || other.State == CallState.Waiting)
+            && Replay.TakePostponed(other => !other.IsTimeLimit) is { } loser
+        )
+        {
+            return StartAll([turn = loser]);
         }
 
         if (checking > 0 || !ready.TryDequeue(out var call, out _))

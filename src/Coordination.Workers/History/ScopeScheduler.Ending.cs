@@ -85,12 +85,32 @@ internal sealed partial class ScopeScheduler
             Step.Append(
                 new Amendment(
                     AmendmentKind.FollowsRetry,
-                    [.. Step.History.InScope(Key).Where(state => state.Number > since && !state.IsWithdrawn).Select(state => state.Number)]
+                    [
+                        .. Step
+                            .History.InScope(Key)
+                            .Where(state =>
+                                state.Number > since && !state.IsWithdrawn && !(state.IsExcused && Replay.Matcher.IsUnmatched(state))
+                            )
+                            .Select(state => state.Number),
+                    ]
                 )
             );
             Array.ForEach(retried, number => failed.Remove(number));
         }
     }
+
+    /// <summary>An agent that returns without declaring a failure is retried, so the failed call would be made in addition to its fallback.</summary>
+    private Nondeterminism? UndeclaredFallback() =>
+        Settings is not { IsStrict: true, IsOffline: false } || Caller is not null || thrown is not null
+            ? null
+            : (
+                from call in failed.Values
+                where call is { HasReaction: true, Error: EffectFailure { Retryable: true } failure } && Settings.IsUndeclared(failure)
+                from act in Step.History.InScope(Key)
+                where act.Request.IsAct && act.Number > call.Entry.CompletedAfter && act.Request.Key != call.Request.Key
+                where !act.FollowsRetry && Settings.MayHaveActed(act.Request)
+                select Nondeterminism.UndeclaredFallback(call.Request, act.Request)
+            ).FirstOrDefault(difference => !Replay.IsAccepted(difference));
 
     private async Task<T> ExecuteAsync<T>(Func<Task<T>> code)
     {

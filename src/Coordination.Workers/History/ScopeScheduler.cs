@@ -110,7 +110,13 @@ internal sealed partial class ScopeScheduler
             inline.Scope == this
                 ? 0
                 : 1 + (Step.Elapsed - stalled.Total - deliveredAt.GetValueOrDefault(flow.After, startedAt)).TotalMilliseconds;
-        return request with { After = flow.After, Scope = Key, Branch = tool is null ? flow.Branch : flow.Branch + tool, LagMs = (int)lag };
+        return request with
+        {
+            After = flow.After,
+            Scope = Key,
+            Branch = tool is null ? flow.Branch : $"{flow.Branch}/{tool}",
+            LagMs = (int)lag,
+        };
     }
 
     /// <summary>Makes an awaited request. Its task never completes synchronously unless the scope is unwinding.</summary>

@@ -14,6 +14,9 @@ internal sealed class SkippedCode(Request checkpoint, HashSet<int> places, List<
     private Request? assumed;
 
     public Request Checkpoint => checkpoint;
+
+    /// <summary>The numbers of the checkpoints at which the flow had continued just before, as in an enclosing loop; the latest first.</summary>
+    public int[] Enclosing { get; init; } = [];
     public IEnumerable<int> Places => places;
     public IEnumerable<RequestState> FirstTurn => firstTurn;
     public bool HasLeft { get; private set; }

@@ -85,9 +85,9 @@ public abstract partial class ReplayContract
         Acts.Count.ShouldBe(calls);
     }
 
-    private AIFunction Switch => AIFunctionFactory.Create((string value) => Log(value), "set");
+    private protected AIFunction Switch => AIFunctionFactory.Create((string value) => Log(value), "set");
 
-    private static async Task<string> ConverseAsync(AgentContext context, string prompt, AIFunction tool)
+    private protected static async Task<string> ConverseAsync(AgentContext context, string prompt, AIFunction tool)
     {
         using var loop = context.ToolLoop(Model.Obedient);
         return (await loop.GetResponseAsync(prompt, new ChatOptions { Tools = [tool] })).Text;

@@ -94,7 +94,7 @@ public abstract partial class ReplayContract
                 last.Contents is [FunctionResultContent result]
                     ? new TextContent($"{result.Result}")
                     : new FunctionCallContent(
-                        "call",
+                        $"call_{Guid.NewGuid():N}",
                         last.Text.Split(' ')[0],
                         new Dictionary<string, object?> { ["value"] = last.Text.Split(' ')[^1] }
                     )

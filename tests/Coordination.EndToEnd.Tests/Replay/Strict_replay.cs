@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Workers;
 
 namespace Coordination.EndToEnd.Tests.Replay;
 
@@ -35,6 +36,38 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
 
         (await Fleet.OutputAsync(run)).ShouldBe("won");
         await slowCommits;
+    }
+
+    [Fact]
+    public async Task A_fallback_without_a_declaration_is_held_before_the_failed_call_is_retried()
+    {
+        var declares = false;
+        var run = await Fleet.SubmitAsync(
+            async (context, _) =>
+            {
+                try
+                {
+                    return await context.Effect<string>(
+                        "card",
+                        EffectClass.Keyed,
+                        null,
+                        (_, _) => throw new TransientFailure(Log("card")) { RetryAfter = TimeSpan.FromMinutes(1) }
+                    );
+                }
+                catch (EffectFailure failure)
+                {
+                    if (declares)
+                        context.Missing("the card payment", failure);
+                    return await ActAsync(context, "invoice");
+                }
+            }
+        );
+
+        (await QuestionAsync(run)).Question.ShouldContain("without calling Missing");
+        declares = true;
+
+        (await Fleet.OutputAsync(run)).ShouldBe("invoice");
+        Acts.ShouldBe(["card", "invoice"]);
     }
 
     [Fact]

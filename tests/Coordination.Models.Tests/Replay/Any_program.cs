@@ -20,6 +20,10 @@ public sealed class Any_program
     public async Task That_is_killed_at_the_last_checkpoint_of_a_helper_continues_there_in_every_replay() =>
         (await new Trial(530, Hops.None, isStrict: true).RunAsync()).ShouldBeTrue();
 
+    [Fact]
+    public async Task That_nests_checkpoint_loops_keeps_the_values_after_the_inner_loop() =>
+        (await new Trial(156, Hops.None, isStrict: false).RunAsync()).ShouldBeTrue();
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task That_names_its_branches_may_await_anything_outside_races(bool isStrict) =>
         (await FailuresAsync(percent: 22, seed => new Trial(seed, Hops.Named, isStrict), (trial, _) => trial.Holds == 0)).ShouldBeEmpty();

@@ -73,7 +73,7 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
 
         (await MarksAsync(clock)).ShouldHaveSingleItem().ShouldStartWith("diverged support: The step resumed with another prompt");
         (await MarksAsync(forgetful)).ShouldHaveSingleItem().ShouldContain("did not request these earlier effects: mail@1");
-        (await MarksAsync(hasty)).ShouldBe(["diverged support: The replay went on without request 1, the read 'rate@1'."]);
+        (await MarksAsync(hasty)).ShouldBe(["diverged support: The replay left out request 1, the read 'rate@1'."]);
         (await MarksAsync(faithful)).ShouldBeEmpty();
         (await FoundAsync("mark:diverged")).ShouldBe([hasty, forgetful, clock]);
     }
