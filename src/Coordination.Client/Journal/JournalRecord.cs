@@ -62,7 +62,7 @@ internal sealed record JournalRecord
     /// <summary>One of <see cref="EffectStatus"/>, in lower case.</summary>
     public string? Status { get; init; }
 
-    /// <summary>The result as JSON, or the reference to a large result.</summary>
+    /// <summary>The result as JSON, or the reference to a large result. An intent may carry entries of the history here.</summary>
     public byte[]? Result { get; init; }
 
     /// <summary>The parsed reference to a large result. It is not a column.</summary>

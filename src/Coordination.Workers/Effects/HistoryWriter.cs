@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -10,6 +11,9 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
 {
     /// <summary>Ends the definition in the records of a step with a history. A worker that does not know it leaves the step to another.</summary>
     public const string DefinitionSuffix = "~history";
+
+    /// <summary>Larger entries get a record of their own, because the journal stores a call's large result by reference.</summary>
+    private const int MaxBytesInIntent = 64 * 1024;
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -28,14 +32,17 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
     public static string WithoutSuffix(string definition) =>
         definition.EndsWith(DefinitionSuffix, StringComparison.Ordinal) ? definition[..^DefinitionSuffix.Length] : definition;
 
-    private static bool IsHistory(JournalRecord record) =>
-        record is { Kind: JournalKind.Decision, Key: null, Tool: JournalKind.HistoryTool };
+    /// <summary>Whether the record's result is a part of the history. An intent has no result of its own.</summary>
+    public static bool IsHistory(JournalRecord record) =>
+        record
+            is { Kind: JournalKind.Decision, Key: null, Tool: JournalKind.HistoryTool }
+                or { Kind: JournalKind.Intent, Result: not null };
 
     public static IEnumerable<HistoryEntry> Read(IEnumerable<JournalRecord> records) =>
         // A commit with an unknown outcome can store its record twice.
         records
             .Where(IsHistory)
-            .DistinctBy(record => (record.Attempt, record.Epoch, record.ArgsHash))
+            .DistinctBy(record => (record.Attempt, record.Epoch, record.ArgsHash, Encoding.UTF8.GetString(record.Result!)))
             .SelectMany(record => JsonSerializer.Deserialize<HistoryEntry[]>(record.Result, Json)!);
 
     public async Task<AppendResult> AppendAsync(IReadOnlyList<JournalRecord> records, EffectChange? change)
@@ -85,18 +92,13 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
             entries = [.. scheduler.Unstored];
         }
 
-        var history = decision(JournalKind.HistoryTool, "") with
-        {
-            ArgsHash = $"{stored}",
-            Result = JsonSerializer.SerializeToUtf8Bytes(entries, Json),
-        };
         // The journal's view shows each time, id and random number in a record of its own.
         var values = entries
             .OfType<Request>()
             .Select(request => TakenValues.ToolOf(request) is { } tool ? decision(tool, request.Value!) : null)
             .OfType<JournalRecord>();
         var result = await journal.AppendAsync(
-            [history with { Definition = history.Definition + DefinitionSuffix }, .. values, .. records],
+            WithHistory([.. values, .. records], JsonSerializer.SerializeToUtf8Bytes(entries, Json)),
             change
         );
         if (result == AppendResult.Stored)
@@ -109,5 +111,17 @@ internal sealed class HistoryWriter(StepScheduler scheduler, IEffectJournal jour
         }
 
         return result;
+    }
+
+    /// <summary>An intent carries the entries, which saves a row. An execution's first entries get their own record, whose definition keeps older workers away.</summary>
+    private JournalRecord[] WithHistory(JournalRecord[] records, byte[] entries)
+    {
+        if (stored > 0 && entries.Length <= MaxBytesInIntent && records is [.. var others, { Kind: JournalKind.Intent } intent])
+        {
+            return [.. others, intent with { Result = entries }];
+        }
+
+        var history = decision(JournalKind.HistoryTool, "") with { ArgsHash = $"{stored}", Result = entries };
+        return [history with { Definition = history.Definition + DefinitionSuffix }, .. records];
     }
 }

@@ -284,16 +284,16 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     /// <summary>What the calls of a step were given and returned, the last hundred of them.</summary>
     public async Task<IReadOnlyList<CallContents>> CallBodiesAsync(RunFile file, string step, CancellationToken cancellationToken)
     {
+        var until = file.Moment is null ? "" : " AND j.at <= @until";
         var found = await reads.QueryAsync(
             new Statement(
                 $"""
                 SELECT seq, CASE WHEN length(args) <= {CallBodies.Most} THEN args END, CASE WHEN length(result) <= {CallBodies.Most} THEN result END,
                     CAST(coalesce(length(args), 0) + coalesce(length(result), 0) AS bigint)
-                FROM {sql.Table("monitor_journal_body")}
-                WHERE run_id = @run AND step_id = @step{(
-                    file.Moment is null ? "" : " AND at <= @until"
-                )} AND (length(args) > 0 OR result IS NOT NULL)
-                  AND seq IN (SELECT seq FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND {StepActivity.IsNotHistory})
+                FROM (SELECT j.seq, b.args, {StepActivity.ResultWithoutHistory} AS result
+                  FROM {sql.Table("coord_v1_journal")} j JOIN {sql.Table("monitor_journal_body")} b ON b.run_id = j.run_id AND b.seq = j.seq
+                  WHERE j.run_id = @run AND j.step_id = @step{until} AND {StepActivity.IsNotHistory}) AS records
+                WHERE length(args) > 0 OR result IS NOT NULL
                 ORDER BY seq DESC LIMIT {MostBodies}
                 """,
                 [("run", file.Run.RunId, ColumnKind.Uuid), ("step", step, ColumnKind.Text), .. Until(file)]

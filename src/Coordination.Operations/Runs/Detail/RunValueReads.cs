@@ -144,7 +144,7 @@ internal sealed class RunValueReads(Reads reads)
                 FROM (SELECT *, sum(coalesce(length(args), 0) + coalesce(length(result), 0)) OVER (ORDER BY seq) AS bytes
                   FROM (SELECT seq, step_id, at, kind, tool, effect_key, args_hash, status, detail,
                       CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
-                      CASE WHEN effect_key IS NOT NULL THEN result END AS result
+                      CASE WHEN effect_key IS NOT NULL THEN {StepActivity.ResultWithoutHistory} END AS result
                     FROM {sql.Table("effect_journal")} WHERE run_id = @run AND NOT compensating AND {StepActivity.IsNotHistory}
                     ORDER BY seq LIMIT {MaxRecords}) j) sized
                 ORDER BY seq

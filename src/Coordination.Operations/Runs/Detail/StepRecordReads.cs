@@ -24,7 +24,8 @@ internal sealed class StepRecordReads(Reads reads)
                 SELECT seq, at, kind, compensating, attempt, epoch, worker, tool, class, effect_key, args_hash, status, code, detail, model, input_tokens,
                   output_tokens, cost_micro_usd, duration_ms, CASE WHEN bytes <= {MaxBytes} THEN args END, CASE WHEN bytes <= {MaxBytes} THEN result END,
                   bytes <= {MaxBytes}
-                FROM (SELECT j.*, b.args, b.result, sum(coalesce(length(b.args), 0) + coalesce(length(b.result), 0)) OVER (ORDER BY j.seq) AS bytes
+                FROM (SELECT j.*, b.args, {StepActivity.ResultWithoutHistory} AS result,
+                    sum(coalesce(length(b.args), 0) + coalesce(length({StepActivity.ResultWithoutHistory}), 0)) OVER (ORDER BY j.seq) AS bytes
                   FROM {sql.Table("coord_v1_journal")} j JOIN {sql.Table("monitor_journal_body")} b ON b.run_id = j.run_id AND b.seq = j.seq
                   WHERE j.run_id = @run AND j.step_id = @step{(file.Moment is null ? "" : " AND j.at <= @until")}
                     AND {StepActivity.IsNotHistory}

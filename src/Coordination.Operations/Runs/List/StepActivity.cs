@@ -26,6 +26,9 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>Excludes the records that only a replay reads, so that they do not count toward the limits of a page.</summary>
     public const string IsNotHistory = $"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')";
 
+    /// <summary>A record's result. That of an intent is a part of the history.</summary>
+    public const string ResultWithoutHistory = $"CASE WHEN kind <> '{JournalKind.Intent}' THEN result END";
+
     public static async Task<ILookup<Guid, StepActivity>> ReadAsync(IQueries link, Guid[] runs, CancellationToken cancellationToken)
     {
         const string Answer = "model IS NOT NULL";
