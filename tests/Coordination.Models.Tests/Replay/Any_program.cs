@@ -31,6 +31,7 @@ public sealed class Any_program
     [Theory]
     [InlineData(Hops.InRaces, true), InlineData(Hops.InRaces, false)]
     [InlineData(Hops.Unnamed, true), InlineData(Hops.Unnamed, false)]
+    [InlineData(Hops.DecideRaces, true), InlineData(Hops.DecideRaces, false)]
     public async Task That_the_history_cannot_follow_may_be_held_but_is_never_wrong(Hops hops, bool isStrict) =>
         (await FailuresAsync(percent: 8, seed => new Trial(seed, hops, isStrict), (_, _) => true)).ShouldBeEmpty();
 
@@ -40,15 +41,9 @@ public sealed class Any_program
             await FailuresAsync(percent: 8, seed => new Trial(seed, Hops.Throttled, isStrict: false), (trial, _) => trial.Holds == 0)
         ).ShouldBeEmpty();
 
-    [Fact]
-    public async Task That_a_deployment_changes_is_held_before_it_acts_and_ends_after_the_rollback() =>
-        (
-            await FailuresAsync(
-                percent: 9,
-                seed => new Trial(seed, Hops.None, isStrict: true) { Mutates = true },
-                (_, hasEnded) => hasEnded
-            )
-        ).ShouldBeEmpty();
+    [Theory, InlineData(Change.Input, true), InlineData(Change.Reads, false), InlineData(Change.Arguments, false)]
+    public async Task That_a_deployment_changes_is_held_before_it_acts_and_ends_after_the_rollback(Change change, bool isStrict) =>
+        (await FailuresAsync(percent: 9, seed => new Trial(seed, Hops.None, isStrict, change), (_, hasEnded) => hasEnded)).ShouldBeEmpty();
 
     private static async Task<string> FailuresAsync(int percent, Func<int, Trial> create, Func<Trial, bool, bool> isAccepted)
     {

@@ -25,6 +25,7 @@ internal enum Op
     Timeout,
     Delay,
     Yield,
+    Pause,
     Seq,
     All,
     Any,
@@ -56,6 +57,24 @@ public enum Hops
 
     /// <summary>In a semaphore or a limited loop that is held across sleeps, and admits other branches in each execution.</summary>
     Throttled,
+
+    /// <summary>As one arm of a race, whose winner therefore changes between executions.</summary>
+    DecideRaces,
+}
+
+/// <summary>What a deployment changes in a program.</summary>
+public enum Change
+{
+    None,
+
+    /// <summary>The value on which every key depends.</summary>
+    Input,
+
+    /// <summary>The arguments of reads.</summary>
+    Reads,
+
+    /// <summary>An argument of effects that is not part of their keys.</summary>
+    Arguments,
 }
 
 /// <summary>A random program over the verbs of <see cref="Workers.AgentContext"/>. <c>N</c> chooses names from a small set, so that they collide.</summary>
@@ -68,6 +87,13 @@ internal sealed record Node(Op Op, int N, Node[] Parts)
             Op[] steps = [Op.Act, Op.Sleep, .. random.GetItems([Op.Act, Op.Sleep, Op.Child, Op.Publish], random.Next(3))];
             var branch = new Node(Op.Seq, 0, [.. steps.Select(step => new Node(step, 0, []))]);
             return new Node(random.Next(2) == 0 ? Op.Semaphore : Op.Throttle, random.Next(2), [.. Enumerable.Repeat(branch, 4)]);
+        }
+
+        if (hops == Hops.DecideRaces)
+        {
+            var rival = new Node(random.GetItems([Op.Sleep, Op.Read, Op.Act], 1)[0], 1, []);
+            var race = new Node(Op.Any, 0, [new Node(Op.Pause, 0, []), rival]);
+            return new Node(Op.Seq, 0, [race, Draw(random, Hops.None, depth: 1)]);
         }
 
         var mayHop = hops == Hops.InRaces || (hops != Hops.None && !inRace);

@@ -18,6 +18,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     public TimeSpan Hour { get; init; } = TimeSpan.FromHours(1);
     public TimeSpan Backoff { get; init; } = TimeSpan.FromMinutes(10);
     public string RecordName { get; init; } = "count";
+    public Change Change { get; init; }
 
     public async Task<string> RunAsync(Node program, string input)
     {
@@ -46,6 +47,9 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             case Op.Yield:
                 await Task.Yield();
                 return value;
+            case Op.Pause:
+                await Task.Delay(Random.Shared.Next(1, 20));
+                return value;
             case >= Op.Seq:
                 return await ComposeAsync(node, path, value);
             default:
@@ -60,7 +64,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         await (node.Op == Op.Delay ? Task.Delay(Random.Shared.Next(40)) : Task.CompletedTask);
         return node.Op switch
         {
-            Op.Read => await context.Read(name, new { value }, _ => world.FreshAsync()),
+            Op.Read => await context.Read(name, new { value, isChanged = Change == Change.Reads }, _ => world.FreshAsync()),
             Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)])).Text,
             Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name).ToChatResponseAsync()).Text,
             Op.NewId or Op.Delay => $"{context.NewId()}",
@@ -185,7 +189,12 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     {
         var receipt = await context.Effect(
             Pay,
-            new { path, value },
+            new
+            {
+                path,
+                value,
+                isChanged = Change == Change.Arguments,
+            },
             (key, _) => refusesOnce && world.Refuses(key) ? throw Busy() : world.ActAsync(key, $"{path} {value}")
         );
         return Mix(value, world.Saw(context, path, receipt));

@@ -29,7 +29,7 @@ internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
             Op.Read or Op.Now or Op.Timeout => Mix(value, seen[path]),
             Op.Record => Increment(path, value),
             Op.Publish => Publish(path, value),
-            Op.Sleep or Op.Yield => value,
+            Op.Sleep or Op.Yield or Op.Pause => value,
             Op.Seq or Op.Inside => Sequence(node, path, value),
             Op.Loop or Op.KeptLoop => Enumerable.Range(0, 3).Aggregate(value, (before, turn) => Sequence(node, $"{path}t{turn}", before)),
             Op.If => Eval(node.Parts[Mix(value)[0] % 2], path + "i", value),

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Models.Tests.Replay;
 
 /// <summary>Drives one random program to its end through suspensions and crashes, and compares what the world saw with <see cref="Reference"/>.</summary>
-internal sealed class Trial(int seed, Hops hops, bool isStrict)
+internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = Change.None)
 {
     private static readonly WorkerMetrics Metrics = new();
 
     private readonly Random random = new(seed);
-    private readonly Node program = Node.Draw(new Random(seed), hops);
+    private readonly Node program = WithSubjectOf(change, Node.Draw(new Random(seed), hops));
     private readonly MemoryJournal journal = new(TimeProvider.System);
     private readonly World world = new();
     private readonly QuietTimes quietTimes = new();
@@ -19,9 +19,6 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict)
     private readonly List<string> sent = [];
     private readonly List<string> log = [];
     private bool hasCrashed;
-
-    /// <summary>Whether one execution after the first act has changed code, whose deployment is then rolled back.</summary>
-    public bool Mutates { get; init; }
 
     public Node Program => program;
 
@@ -31,16 +28,22 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict)
     /// <summary>Returns whether the program ended, as opposed to staying held.</summary>
     public async Task<bool> RunAsync()
     {
+        // One execution after the first act has the changed code, whose deployment is then rolled back.
         // A checkpoint hides the change from the code after it, and a retry excuses the calls after it.
-        var mayMutate = Mutates && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
+        var mayMutate = change != Change.None && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
         for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
         {
             epoch.ShouldBeLessThan(400, "the step never ends");
             var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
             var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;
             using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint);
-            var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces);
-            var output = Task.Run(() => execution.ExecuteAsync(() => agent.RunAsync(program, isMutated ? "changed" : "")));
+            var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
+            {
+                Change = isMutated ? change : Change.None,
+            };
+            var output = Task.Run(() =>
+                execution.ExecuteAsync(() => agent.RunAsync(program, agent.Change == Change.Input ? "changed" : ""))
+            );
             await Task.WhenAny(output).WaitAsync(TimeSpan.FromSeconds(60));
             if (output.IsCompletedSuccessfully)
             {
@@ -71,14 +74,20 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict)
     /// <summary>Describes the course of events. The seed reproduces the program, but not the order of its threads.</summary>
     public async Task<string> ReportAsync()
     {
-        var history = (await journal.LoadAsync(CancellationToken.None)).Where(record => record.Tool == JournalKind.HistoryTool);
-        var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}-{isStrict}.txt");
+        var history = (await journal.LoadAsync(CancellationToken.None)).Where(HistoryWriter.IsHistory);
+        var file = Path.Combine(AppContext.BaseDirectory, $"history-{hops}-{seed}-{isStrict}-{change}.txt");
         await File.WriteAllLinesAsync(
             file,
             [.. log, .. history.Select(record => $"{record.Epoch} {Encoding.UTF8.GetString(record.Result!)}")]
         );
         return $"{hops} {seed}, strict {isStrict}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
     }
+
+    /// <summary>Begins the program with the calls that the change affects, so that it always leaves evidence.</summary>
+    private static Node WithSubjectOf(Change change, Node program) =>
+        change is Change.Reads or Change.Arguments
+            ? new Node(Op.Seq, 0, [new Node(Op.Read, 0, []), new Node(Op.Act, 0, []), program])
+            : program;
 
     private void Check(string output, Execution last)
     {
