@@ -128,9 +128,17 @@ internal sealed class DivergenceEvidence(StepHistory history, RequestMatcher mat
             return !FollowUnrecordedAwaits(call, replaced);
         }
 
-        // An unrecorded await has given a race another winner.
-        return (FollowUnrecordedAwaits(call, replaced) ? call.Name != replaced.Name : call.LagMs + replaced.LagMs > 0)
-            && (OverlapsAnother(call) || OverlapsAnother(replaced))
+        // An unrecorded await has given a race another winner. One that had ended before the code awaited it leaves no lag,
+        // whereas a throttle leaves some wherever it admits a branch.
+        if (call.LagMs + replaced.LagMs == 0)
+        {
+            return !matcher.HasLagged
+                && !matcher.Recorded.Any(state => state.Number < replaced.Number && state.Request.LagMs > 0)
+                && Made.Any(other => other.Number < replaced.Number && Overlaps(other, call) != Overlaps(other, replaced));
+        }
+
+        return (!FollowUnrecordedAwaits(call, replaced) || call.Name != replaced.Name)
+            && Made.Any(other => Overlaps(other, call) || Overlaps(other, replaced))
             && !IsOfFanOut(replaced.LagMs > 0 ? replaced : call);
     }
 
@@ -142,8 +150,11 @@ internal sealed class DivergenceEvidence(StepHistory history, RequestMatcher mat
             && (other.Request.After, other.Request.Name) == (request.After, request.Name)
         );
 
-    private bool OverlapsAnother(Request request) =>
-        Made.Any(other => other.Request.IsAwaited && other.Number < request.Number && !(other.FirstCompletedAfter < request.Number));
+    /// <summary>Whether the other call was open when the request was first made.</summary>
+    private bool Overlaps(RequestState other, Request request) =>
+        other.Request.IsAwaited
+        && other.Number < request.Number
+        && !((request.Number > matcher.Recorded[^1].Number ? other.DeliveredAfter : other.FirstCompletedAfter) < request.Number);
 
     /// <param name="Expected">The first recorded request that the replay has not made.</param>
     /// <param name="Actual">What it has requested instead.</param>

@@ -81,6 +81,7 @@ internal sealed partial class ScopeReplay
         var skipped = Matcher.Skip(read, checkpoint);
         expected.ExceptWith(skipped);
         undelivered.ExceptWith(skipped);
+        skipped.ForEach(state => state.DeliveredAfter = 0);
         if (checkpoint.Completion is null)
         {
             // The worker died before it stored the completion. Without one, the next requests would look like those of a parallel flow.

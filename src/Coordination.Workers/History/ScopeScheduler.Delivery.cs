@@ -339,6 +339,7 @@ internal sealed partial class ScopeScheduler
         }
 
         deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;
+        call.Entry.DeliveredAfter = Step.History.LastNumber;
         open.Remove(call);
         return () => RunInline(call, call.Deliver);
     }

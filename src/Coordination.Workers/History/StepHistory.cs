@@ -20,6 +20,9 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
 
     /// <summary>The same for the first delivery of the completion.</summary>
     public int? FirstCompletedAfter { get; set; }
+
+    /// <summary>The same for this execution's delivery; null until then.</summary>
+    public int? DeliveredAfter { get; set; }
     public RequestState? ReplacedBy { get; set; }
     public bool IsReplaced => ReplacedBy is { IsWithdrawn: false };
     public bool IsPinned { get; set; }

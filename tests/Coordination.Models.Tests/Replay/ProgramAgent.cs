@@ -48,7 +48,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 await Task.Yield();
                 return value;
             case Op.Pause:
-                await Task.Delay(Random.Shared.Next(1, 20));
+                // A delay of zero has ended before the race awaits it.
+                await Task.Delay(5 * Random.Shared.Next(4));
                 return value;
             case >= Op.Seq:
                 return await ComposeAsync(node, path, value);
