@@ -28,7 +28,15 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
     [MemberData(nameof(EachRelease))]
     public async Task Ends_every_run_as_it_must_and_does_nothing_twice(string release)
     {
-        var settings = MatrixSettings.Short with { Seed = Seed, Earlier = await released.ProgramAsync(release), Kills = 5, Runs = 120 };
+        var settings = MatrixSettings.Short with
+        {
+            Seed = Seed,
+            Earlier = await released.ProgramAsync(release),
+            Kills = 5,
+            Runs = 120,
+            // A worker of 0.1.0 refuses a step that has a history, and only a later host then tries another worker.
+            UpgradesAllHosts = release == "0.1.0",
+        };
         var report = await new MatrixSuite(settings, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             TestContext.Current.CancellationToken
         );

@@ -104,14 +104,17 @@ internal sealed partial class EffectSession : IStepCommands
 
     /// <summary>Returns the intent with the key that the history has allocated, and with the recorded arguments if they differ only in optional members.</summary>
     public EffectIntent AsRequested(EffectIntent intent, Request request) =>
-        (request.Key, request.Value) == (intent.Key, intent.ArgsHash)
-            ? intent
-            : intent with
-            {
-                Key = request.Key!,
-                ArgsHash = Find(request.Key!)?.ArgsHash == request.Value ? request.Value! : intent.ArgsHash,
-                Forms = [],
-            };
+#if PLANTED_BUGS
+        Persistence.Failpoint.IsBroken(Persistence.PlantedBugs.KeyWithAttempt) ? intent
+        :
+#endif
+        (request.Key, request.Value) == (intent.Key, intent.ArgsHash) ? intent
+        : intent with
+        {
+            Key = request.Key!,
+            ArgsHash = Find(request.Key!)?.ArgsHash == request.Value ? request.Value! : intent.ArgsHash,
+            Forms = [],
+        };
 
     private string EndOfSleep(TimeSpan duration)
     {

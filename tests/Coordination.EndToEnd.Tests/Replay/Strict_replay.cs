@@ -13,14 +13,23 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
     {
         var slowCommits = Task.CompletedTask;
         var child = Fleet.JobOf(
-            (_, _) =>
+            async (_, token) =>
             {
                 var table = Fleet.Units.Dialect.Table("effect_journal");
                 slowCommits = Fleet.Units.ExecuteAsync(
                     new Statement($"DO $$ BEGIN LOCK {table} IN SHARE MODE; PERFORM pg_sleep(3); END $$"),
                     CancellationToken.None
                 );
-                return Task.FromResult("won");
+                var locks = new Statement(
+                    $"SELECT 1 FROM pg_locks WHERE relation = '{table}'::regclass AND mode = 'ShareLock' AND granted"
+                );
+                await Testing.Eventually.Until(
+                    async () => slowCommits.IsCompleted || (await Fleet.Units.QueryAsync(locks, _ => true, token)).Count > 0,
+                    Messages.Listeners.Patience,
+                    "the table lock",
+                    token
+                );
+                return "won";
             }
         );
 

@@ -14,8 +14,12 @@ internal sealed class MatrixAgent(SinkClient sink) : ICompensatingAgent<Act, Act
     private static readonly EffectTool Set = new("set", EffectClass.Idempotent);
     private static readonly EffectTool Keyed = new("order", EffectClass.Keyed);
 
-    // Whoever calls the sink and dies is answered within milliseconds.
-    private static readonly EffectTool Probed = new("book", EffectClass.Probed) { SettleTime = TimeSpan.FromSeconds(1) };
+    // Whoever calls the sink and dies is answered within milliseconds. A later attempt waits for the timeout before it probes.
+    private static readonly EffectTool Probed = new("book", EffectClass.Probed)
+    {
+        SettleTime = TimeSpan.FromSeconds(1),
+        Timeout = TimeSpan.FromSeconds(30),
+    };
     private static readonly EffectTool Irreversible = new("send");
 
     public async Task<Acted> ExecuteAsync(Act input, AgentContext context, CancellationToken cancellationToken)

@@ -20,6 +20,9 @@ public sealed record MatrixSettings
     /// <summary>The node program of an earlier version, as which the fleet begins (<see cref="Versions.Upgrade"/>); null: all is today's.</summary>
     public string? Earlier { get; init; }
 
+    /// <summary>Whether the upgraded worker is the one that also hosts runs, so that no earlier host meets a step of a current worker.</summary>
+    public bool UpgradesAllHosts { get; init; }
+
     /// <summary>Runs that have ended before healing, at least: few kills alone would find too few.</summary>
     public int Runs { get; init; } = 70;
 

@@ -47,7 +47,7 @@ public sealed class MatrixSuite(MatrixSettings settings, Action<string> tell)
         // First the host of runs, under the earlier version's workers; then one of these, which shares its work with the other.
         var upgrading = upgrade.RunAsync(
             () => fleet.MigrateAsync(ct),
-            [fleet.Host, fleet.Workers.First()],
+            [fleet.Host, settings.UpgradesAllHosts ? fleet.Workers.Last() : fleet.Workers.First()],
             () => running.IsCompleted ? 1 : (double)crashes.Done.Count / plan.Sum(lives => lives.Count),
             ct
         );
