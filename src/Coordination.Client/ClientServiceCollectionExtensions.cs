@@ -6,6 +6,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers the clients in a program that neither hosts runs nor executes steps.</summary>
 public static class ClientServiceCollectionExtensions
 {
+#pragma warning disable RS0026, RS0027 // The overloads differ in a required parameter.
     /// <summary>
     /// Adds <see cref="RunClient"/>, <see cref="BallotClient"/> and <see cref="EffectClient"/> on a database that a host serves. What they store is
     /// picked up by the host within a tenth of a second.
@@ -33,8 +34,30 @@ public static class ClientServiceCollectionExtensions
         return services.AddClients();
     }
 
+    /// <inheritdoc cref="AddCoordinationClient(IServiceCollection, string, Action{PostgresStoreOptions}?)"/>
+    /// <param name="services">The program's services.</param>
+    /// <param name="connectionString">The host's database.</param>
+    /// <param name="isolate">Neither offers an <c>NpgsqlDataSource</c> to the application nor adopts the application's.</param>
+    /// <param name="configure">Further settings.</param>
+    public static IServiceCollection AddCoordinationClient(
+        this IServiceCollection services,
+        string connectionString,
+        bool isolate,
+        Action<PostgresStoreOptions>? configure = null
+    )
+    {
+        if (isolate)
+        {
+            services.Isolate();
+        }
+
+        return services.AddCoordinationClient(connectionString, configure);
+    }
+#pragma warning restore RS0026, RS0027
+
     internal static IServiceCollection AddClients(this IServiceCollection services)
     {
+        services.RequireStore();
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<EndsHere>();
         services.TryAddSingleton(all => new RunClient(

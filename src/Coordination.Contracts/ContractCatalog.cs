@@ -12,9 +12,11 @@ public static class ContractCatalog
 
     static ContractCatalog()
     {
-        // Version 2 has the members of version 1 from minor version 5 on.
+        // Each version 2 begins with the members of a minor version of version 1.
         var submit = Describe<SubmitRun>();
         LockedSubmit = submit with { Major = 2, Minor = submit.Minor - 5 };
+        var completed = Describe<StepCompleted>();
+        CompletedWithEvents = completed with { Major = 2, Minor = completed.Minor - 4 };
         All =
         [
             submit,
@@ -35,7 +37,8 @@ public static class ContractCatalog
             Describe<RunTimerDue>(),
             Describe<ExecuteStep>(),
             Describe<StepProgress>(),
-            Describe<StepCompleted>(),
+            completed,
+            CompletedWithEvents,
             Describe<StepFailed>(),
             Describe<InputRequired>(),
             Describe<InputAnswered>(),
@@ -57,7 +60,7 @@ public static class ContractCatalog
             Describe<BallotTimerDue>(),
         ];
         ById = All.ToDictionary(contract => contract.Id, StringComparer.Ordinal);
-        ByType = All.Where(contract => contract != LockedSubmit).ToDictionary(contract => contract.Type);
+        ByType = All.Where(contract => contract.Major == 1).ToDictionary(contract => contract.Type);
         Names = new HashSet<string>(All.Select(contract => contract.Name), StringComparer.Ordinal);
     }
 
@@ -86,13 +89,18 @@ public static class ContractCatalog
     /// <inheritdoc cref="For(Type)"/>
     public static ContractInfo For<T>() => For(typeof(T));
 
-    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission with locks, shared records or a start time.</summary>
+    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission with locks, shared records or a start time, and for a result with events.</summary>
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
     public static ContractInfo Of(object message) =>
-        message is SubmitRun { Plan.UsesLocks: true } or SubmitRun { StartAtUnixMs: not null } ? LockedSubmit : For(message.GetType());
+        message is SubmitRun { Plan.UsesLocks: true } or SubmitRun { StartAtUnixMs: not null } ? LockedSubmit
+        : message is StepCompleted { Events.Count: > 0 } ? CompletedWithEvents
+        : For(message.GetType());
 
     /// <summary><c>run.submit.v2</c>, which hosts that do not know locks and start times cannot read.</summary>
     internal static ContractInfo LockedSubmit { get; }
+
+    /// <summary><c>step.completed.v2</c>, which hosts that do not know events cannot read.</summary>
+    internal static ContractInfo CompletedWithEvents { get; }
 
     internal static bool KnowsName(string name) => Names.Contains(name);
 

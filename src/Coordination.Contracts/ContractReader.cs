@@ -104,10 +104,13 @@ public static class ContractReader
             var message = JsonSerializer.Deserialize(body.Span, Reading.GetTypeInfo(contract.Type))!;
             if (contract.Major < ContractCatalog.Of(message).Major)
             {
-                var (path, fault) = message is V1.SubmitRun { Plan.UsesLocks: true }
-                    ? ("plan", "has locks or shared records")
-                    : ("startAtUnixMs", "is a start time");
-                return Refused(contract, path, $"{fault}, which an older host would ignore. Send it as {ContractCatalog.LockedSubmit.Id}.");
+                var (path, fault) = message switch
+                {
+                    V1.SubmitRun { Plan.UsesLocks: true } => ("plan", "has locks or shared records"),
+                    V1.SubmitRun => ("startAtUnixMs", "is a start time"),
+                    _ => ("events", "has domain events"),
+                };
+                return Refused(contract, path, $"{fault}, which an older host would ignore. Send it as {ContractCatalog.Of(message).Id}.");
             }
 
             var broken = ContractRules.Check(message, closedLists: !newer);

@@ -85,6 +85,14 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
+    public void EventType(string path, string value)
+    {
+        if (!EventTypes.IsValid(value))
+        {
+            Fault(path, "must be a message type such as Claims.Contracts:ClaimFinished");
+        }
+    }
+
     public void Reason(string path, string value)
     {
         if (closedLists && !ReasonCode.All.Contains(value))

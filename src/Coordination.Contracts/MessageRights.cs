@@ -33,6 +33,7 @@ public static class MessageRights
             Of<ExecuteStep>(MessageSenders.Host, MessageReceiver.Agent),
             Of<StepProgress>(MessageSenders.Agent, MessageReceiver.Runs),
             Of<StepCompleted>(MessageSenders.Agent, MessageReceiver.Runs),
+            new(ContractCatalog.CompletedWithEvents, MessageSenders.Agent, MessageReceiver.Runs),
             Of<StepFailed>(MessageSenders.Agent, MessageReceiver.Runs),
             Of<InputRequired>(MessageSenders.Agent, MessageReceiver.Runs),
             Of<InputAnswered>(MessageSenders.Person, MessageReceiver.Runs),

@@ -358,6 +358,23 @@ public static class SampleMessages
                 Forgotten = ["refund@1 (JBSWY3DPEHPK3PXP)"],
                 Records = changed,
                 WorkedMs = 1_200,
+                Contract = "refund.v1",
+            }
+        );
+        var emitting = completed with
+        {
+            Events = [new StepEvent { Type = "Shop.Contracts:Refunded", Message = Json("""{"refundId":"r-1"}""") }],
+        };
+        yield return (
+            emitting,
+            emitting with
+            {
+                Output = Json("""{"refundId":"r-1","amountCents":1250}"""),
+                Missing = ["the letter"],
+                Forgotten = ["refund@1 (JBSWY3DPEHPK3PXP)"],
+                Records = changed,
+                WorkedMs = 1_200,
+                Contract = "refund.v1",
             }
         );
         var failed = new StepFailed
@@ -439,6 +456,7 @@ public static class SampleMessages
                 Records = records,
                 Priority = "high",
                 FairnessKey = "acme",
+                Contract = "refund.v1",
             }
         );
         var compensated = new StepCompensated

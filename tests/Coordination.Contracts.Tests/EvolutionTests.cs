@@ -67,7 +67,8 @@ public sealed class EvolutionTests
     public void No_required_member_is_ever_defaulted(string id)
     {
         var minimal = JsonNode.Parse(ContractJson.Serialize(Gate.SampleMessages.Of(ContractCatalog.Find(id)!)[0].Message))!.AsObject();
-        foreach (var name in minimal.Select(member => member.Key).ToList())
+        // The minimal sample of step.completed.v2 has events only because they select that version.
+        foreach (var name in minimal.Select(member => member.Key).Where(name => name != "events").ToList())
         {
             var body = minimal.DeepClone().AsObject();
             body.Remove(name);

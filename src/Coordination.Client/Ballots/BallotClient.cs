@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -50,9 +49,7 @@ public sealed class BallotClient
             Policy = request.Policy,
             Tier = request.Tier,
             Question = request.Question,
-            Subject = request.Subject is { } subject
-                ? JsonSerializer.SerializeToElement(subject, subject.GetType(), AgentJson.Options)
-                : null,
+            Subject = request.Subject is { } subject ? WholeJson.Of(subject) : null,
             Options = request.Options,
             SafeOption = request.SafeOption,
             Domain = request.Domain,

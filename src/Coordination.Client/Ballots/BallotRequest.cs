@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -54,9 +53,5 @@ public sealed record BallotRequest
     /// The arguments of the effect that follows. The decision authorizes the effect with exactly these arguments. Serialized by the agents' JSON rules.
     /// </param>
     public static BallotOption Option(string name, object? arguments = null) =>
-        new()
-        {
-            Name = name,
-            Arguments = arguments is null ? null : JsonSerializer.SerializeToElement(arguments, arguments.GetType(), AgentJson.Options),
-        };
+        new() { Name = name, Arguments = arguments is null ? null : WholeJson.Of(arguments) };
 }

@@ -38,4 +38,6 @@ internal static class BodyContract
     /// <summary>Returns every contract name under which an agent with this contract can receive a step.</summary>
     public static IReadOnlyList<string> SpokenBy(string contract) =>
         [contract, .. Prefixes.SelectMany(prefix => (string[])[prefix + Any, prefix + contract])];
+
+    public static bool IsId(string contract) => Contracts.WireFormat.IsContractId(contract);
 }

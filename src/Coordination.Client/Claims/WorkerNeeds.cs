@@ -6,8 +6,11 @@ namespace Coordination.Client;
 internal static class WorkerNeeds
 {
     /// <summary>Returns what the agent lacks for a step that has not started; null if it is compatible.</summary>
+    /// <remarks>A worker may also compensate the steps of a contract that it names among the definitions from which it continues.</remarks>
     public static WakeKey.Worker? Of(StepCommand command, IClaimTaker agent) =>
-        command is ExecuteCommand { Contract: { } contract } && !agent.Contracts.Contains(contract, StringComparer.Ordinal)
+        command.Contract is { } contract
+        && !agent.Contracts.Contains(contract, StringComparer.Ordinal)
+        && !(command.Compensating && agent.Definitions.Contains(contract, StringComparer.Ordinal))
             ? new WakeKey.Worker(contract, null)
             : null;
 
@@ -18,7 +21,8 @@ internal static class WorkerNeeds
     public static string Met(SqlDialect sql, string suffix = "") =>
         $"""
             owner IS NULL AND (needs_contract IS NOT NULL OR needs_definition IS NOT NULL)
-              AND (needs_contract IS NULL OR {sql.AnyOf("needs_contract", "@contracts" + suffix)})
+              AND (needs_contract IS NULL OR {sql.AnyOf("needs_contract", "@contracts" + suffix)}
+                OR (compensating AND {sql.AnyOf("needs_contract", "@definitions" + suffix)}))
               AND (needs_definition IS NULL OR {sql.AnyOf("needs_definition", "@definitions" + suffix)})
             """;
 

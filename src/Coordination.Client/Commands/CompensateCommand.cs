@@ -18,6 +18,7 @@ internal sealed record CompensateCommand : StepCommand
             StepId = message.StepId,
             Attempt = message.Attempt,
             AgentType = message.AgentType,
+            Contract = message.Contract,
             Input = message.Input,
             Output = message.Output,
             TimeoutMs = message.TimeoutMs,

@@ -8,9 +8,6 @@ internal sealed record ExecuteCommand : StepCommand
 {
     public required JsonElement Input { get; init; }
 
-    /// <summary>The contract that the plan requires; null accepts any contract of the agent type.</summary>
-    public string? Contract { get; init; }
-
     /// <summary>What people have answered, by question.</summary>
     public IReadOnlyDictionary<string, JsonElement> Answers { get; init; } = NoAnswers;
 

@@ -13,6 +13,9 @@ internal abstract record StepCommand
     public required string AgentType { get; init; }
     public required long TimeoutMs { get; init; }
 
+    /// <summary>The contract that the plan requires or, for a compensation, that executed the step. Null accepts any contract of the agent type.</summary>
+    public string? Contract { get; init; }
+
     /// <summary>Set if a lock covers the step. A worker that claims the command replaces it with a new token.</summary>
     public long? FencingToken { get; init; }
 

@@ -51,6 +51,7 @@ internal sealed record StoredCommand
             StepId = command.StepId,
             Attempt = command.Attempt,
             AgentType = command.AgentType,
+            Contract = command.Contract,
             Input = default,
             TimeoutMs = command.TimeoutMs,
             FencingToken = command.FencingToken,
@@ -63,7 +64,6 @@ internal sealed record StoredCommand
         {
             ExecuteCommand step => stored with
             {
-                Contract = step.Contract,
                 Input = step.Input,
                 Answers = step.Answers.Count == 0 ? null : step.Answers,
                 Decision = step.Decision,
@@ -79,6 +79,7 @@ internal sealed record StoredCommand
     private StepCommand Command =>
         OfItsKind with
         {
+            Contract = Contract,
             FencingToken = FencingToken,
             Records = Records,
             Priority = Priority,
@@ -116,7 +117,6 @@ internal sealed record StoredCommand
             Attempt = Attempt,
             AgentType = AgentType,
             TimeoutMs = TimeoutMs,
-            Contract = Contract,
             Input = Input,
             Answers = Answers ?? ExecuteCommand.NoAnswers,
             Decision = Decision,

@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.Client;
 
@@ -21,6 +23,31 @@ internal static class AgentJson
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false) },
     };
+
+    /// <summary>Also sets the members that <see cref="Options"/> writes and cannot read, and public fields. Schemas and hashes keep to <see cref="Options"/>.</summary>
+    public static readonly JsonSerializerOptions Reading = new(Options)
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { MemberAccess.MakeSettable } },
+    };
+
+    /// <summary>Reads a value whole. If the type of a read-only member or a field cannot be read, those members stay unset.</summary>
+    /// <param name="json">The value.</param>
+    /// <param name="options"><see cref="Reading"/>, or a variant of it.</param>
+    public static T? Read<T>(JsonElement json, JsonSerializerOptions options)
+    {
+        try
+        {
+            return json.Deserialize<T>(options);
+        }
+        catch (Exception error) when (error is NotSupportedException or InvalidOperationException)
+        {
+            return json.Deserialize<T>(
+                PublicOnly.GetOrAdd(options, whole => new(whole) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() })
+            );
+        }
+    }
+
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> PublicOnly = new();
 
     public static JsonNode SchemaOf<T>() => Options.GetJsonSchemaAsNode(typeof(T));
 }

@@ -22,12 +22,9 @@ internal static class JsonPointer
     /// <summary>The value the pointer names, or null when the document has none there.</summary>
     public static JsonElement? Find(JsonElement document, string pointer)
     {
-        if (pointer.Length == 0)
-            return document;
         var current = document;
-        foreach (var raw in pointer[1..].Split('/'))
+        foreach (var token in Tokens(pointer))
         {
-            var token = raw.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
             if (current.ValueKind == JsonValueKind.Object && current.TryGetProperty(token, out var member))
                 current = member;
             else if (current.ValueKind == JsonValueKind.Array && Index(token) is { } index && index < current.GetArrayLength())
@@ -37,6 +34,15 @@ internal static class JsonPointer
         }
         return current;
     }
+
+    /// <summary>The member names and indexes of the pointer, unescaped.</summary>
+    public static string[] Tokens(string pointer) =>
+        pointer.Length == 0
+            ? []
+            : Array.ConvertAll(
+                pointer[1..].Split('/'),
+                raw => raw.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)
+            );
 
     private static int? Index(string token) =>
         token.Length is > 0 and <= 9 && token.All(char.IsAsciiDigit) && (token[0] != '0' || token.Length == 1)

@@ -80,15 +80,7 @@ public sealed class RecordClient
     {
         await CallerContext.Leave();
         await using var work = units.Create();
-        var version = await PutAsync(
-            work,
-            name,
-            JsonSerializer.SerializeToElement(value, AgentJson.Options),
-            ifVersion,
-            tenant,
-            ThisProgram,
-            cancellationToken
-        );
+        var version = await PutAsync(work, name, WholeJson.Of(value), ifVersion, tenant, ThisProgram, cancellationToken);
         await work.CommitAsync(cancellationToken);
         return version;
     }

@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// <summary>One version of a shared record.</summary>
 public sealed record RecordVersion
 {
-    private static readonly JsonSerializerOptions Tolerant = new(AgentJson.Options)
+    private static readonly JsonSerializerOptions Tolerant = new(AgentJson.Reading)
     {
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
     };
@@ -34,5 +34,5 @@ public sealed record RecordVersion
 
     /// <summary>Reads the value by the agents' JSON rules. Members that <typeparamref name="T"/> does not declare are ignored.</summary>
     /// <exception cref="JsonException">The value does not fit the type.</exception>
-    public T? As<T>() => Value.Deserialize<T>(Tolerant);
+    public T? As<T>() => AgentJson.Read<T>(Value, Tolerant);
 }

@@ -80,7 +80,7 @@ internal static class MessageRules
     {
         try
         {
-            var value = JsonSerializer.SerializeToElement(payload, AgentJson.Options);
+            var value = WholeJson.Of(payload);
             return ProblemOf(value) is { } problem ? throw new JsonException(problem) : JsonSerializer.Serialize(value, AgentJson.Options);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or NotSupportedException)

@@ -215,8 +215,7 @@ public sealed class PlanBuilder
     /// <summary>As <see cref="Build"/>.</summary>
     public static implicit operator RunPlan(PlanBuilder builder) => builder.Build();
 
-    private static JsonElement? Json(object? value) =>
-        value is null ? null : JsonSerializer.SerializeToElement(value, value.GetType(), AgentJson.Options);
+    private static JsonElement? Json(object? value) => value is null ? null : WholeJson.Of(value);
 
     private static long? Milliseconds(TimeSpan? time) => time is { } t ? (long)t.TotalMilliseconds : null;
 }

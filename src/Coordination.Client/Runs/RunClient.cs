@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -215,11 +214,7 @@ public sealed partial class RunClient
         var rerun = LightRerun.Of(
             source.JoinedRunId ?? runId,
             fromStep,
-            options?.Outputs?.ToDictionary(
-                output => output.Key,
-                output => JsonSerializer.SerializeToElement(output.Value, AgentJson.Options),
-                StringComparer.Ordinal
-            ),
+            options?.Outputs?.ToDictionary(output => output.Key, output => WholeJson.Of(output.Value), StringComparer.Ordinal),
             options?.AllowRepeatedEffects is true,
             options?.RequestedBy ?? RunSubmissions.ThisProgram
         );

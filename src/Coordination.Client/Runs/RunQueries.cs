@@ -20,7 +20,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 
     /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
     public Task<IReadOnlyList<RunInfo>> EndedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
-        units.QueryAsync(
+        QueryAsync(
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
@@ -32,6 +32,21 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             Read,
             cancellationToken
         );
+
+    private async Task<IReadOnlyList<T>> QueryAsync<T>(Statement query, Func<DbDataReader, T> read, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await units.QueryAsync(query, read, cancellationToken);
+        }
+        catch (DbException error) when (sql.IsEmbedded && sql.IsMissingTable(error))
+        {
+            throw new InvalidOperationException(
+                "The database has no tables for runs. Call AddRuns() in AddCoordination, and start the host.",
+                error
+            );
+        }
+    }
 
     private RunInfo Read(DbDataReader row) =>
         new()
@@ -57,11 +72,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     public async Task<RunInfo?> FindAsync(Guid runId, CancellationToken cancellationToken, DateTimeOffset? refusedAt = null)
     {
         var id = new StatementParameter("run", runId, ColumnKind.Uuid);
-        var found = await units.QueryAsync(
-            new Statement($"SELECT {columns} FROM {runs} r WHERE run_id = @run", id),
-            Read,
-            cancellationToken
-        );
+        var found = await QueryAsync(new Statement($"SELECT {columns} FROM {runs} r WHERE run_id = @run", id), Read, cancellationToken);
         if (found.Count > 0)
         {
             return found[0];

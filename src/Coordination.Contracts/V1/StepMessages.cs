@@ -91,7 +91,8 @@ public sealed record StepProgress : IStepMessage
 }
 
 /// <summary>The attempt succeeded.</summary>
-[Contract("step.completed", 1, 3)]
+/// <remarks>A reply with events is sent as <c>step.completed.v2</c>, so that a host that would lose them cannot read it.</remarks>
+[Contract("step.completed", 1, 4)]
 public sealed record StepCompleted : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -112,6 +113,22 @@ public sealed record StepCompleted : IStepMessage
 
     /// <summary>The new values of the shared records that were changed, by name. Required, even if empty, when the command had records. Since 1.3.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Records { get; init; }
+
+    /// <summary>The contract under which the worker executed the step, up to 100 characters. The step's compensation names it. Since 1.4.</summary>
+    public string? Contract { get; init; }
+
+    /// <summary>Up to 20 domain events with 32 KB in all, which the host publishes when it accepts the result. Requires <c>step.completed.v2</c>.</summary>
+    public IReadOnlyList<StepEvent>? Events { get; init; }
+}
+
+/// <summary>A domain event of a step.</summary>
+public sealed record StepEvent
+{
+    /// <summary>The message type as MassTransit names it, without <c>urn:message:</c>, for example <c>Claims.Contracts:ClaimFinished</c>.</summary>
+    public required string Type { get; init; }
+
+    /// <summary>The message, an object.</summary>
+    public required JsonElement Message { get; init; }
 }
 
 /// <summary>The attempt (or a compensation) failed.</summary>
@@ -230,7 +247,7 @@ public sealed record CancelStep : IStepMessage
 }
 
 /// <summary>Commands an agent type to compensate a completed step.</summary>
-[Contract("step.compensate", 1, 2)]
+[Contract("step.compensate", 1, 3)]
 public sealed record CompensateStep : IStepMessage
 {
     public required Guid RunId { get; init; }
@@ -257,6 +274,9 @@ public sealed record CompensateStep : IStepMessage
 
     /// <summary>The run at the top of the tree of child runs. Absent: this run has no parent. Since 1.2.</summary>
     public Guid? RootRunId { get; init; }
+
+    /// <summary>The contract that executed the step, and must compensate it. Absent: it is unknown, or another agent type executed the step. Since 1.3.</summary>
+    public string? Contract { get; init; }
 }
 
 /// <summary>The compensation succeeded.</summary>

@@ -69,6 +69,22 @@ internal static class StepRules
         findings.Missing("missing", message.Missing, Bounds.MissingOfStep);
         findings.Missing("forgotten", message.Forgotten, Bounds.MissingOfStep);
         Changed(message.Records, findings);
+        ExecutedAs(message.Contract, findings);
+        var events = message.Events ?? [];
+        findings.Count("events", events.Count, 0, EventTypes.MaxEvents);
+        for (var i = 0; i < events.Count; i++)
+        {
+            findings.EventType($"events[{i}].type", events[i].Type);
+            findings.Object($"events[{i}].message", events[i].Message);
+        }
+    }
+
+    private static void ExecutedAs(string? contract, Findings findings)
+    {
+        if (contract is not null)
+        {
+            findings.ContractId("contract", contract);
+        }
     }
 
     public static void Check(StepCompensated message, Findings findings)
@@ -167,6 +183,7 @@ internal static class StepRules
         findings.Range("timeoutMs", message.TimeoutMs, 1, Bounds.TimeoutMs);
         Locked(message.FencingToken, message.Records, findings);
         RunRules.Turn(message.Priority, message.FairnessKey, findings);
+        ExecutedAs(message.Contract, findings);
         Root(message.RootRunId, findings);
     }
 

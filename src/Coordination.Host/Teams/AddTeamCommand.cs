@@ -15,6 +15,16 @@ internal sealed class AddTeamCommand
         "PREFIXES",
         "Comma-separated prefixes of the lock and record names that the team may use; * allows every name."
     );
+    private readonly Option<string[]> publishes = TeamArgument.List(
+        "--publishes",
+        "EVENTS",
+        "Comma-separated event types that the team's agents may emit, as Namespace:Type."
+    );
+    private readonly Option<string[]> subscribes = TeamArgument.List(
+        "--subscribes",
+        "EVENTS",
+        "Comma-separated event types that the team receives in its queue events-NAME."
+    );
     private readonly Option<string> tenant = new("--tenant")
     {
         Description = "The tenant that the team works for.",
@@ -43,6 +53,8 @@ internal sealed class AddTeamCommand
             add.agents,
             add.voters,
             add.locks,
+            add.publishes,
+            add.subscribes,
             add.tenant,
             add.people,
             add.anyway,
@@ -113,6 +125,8 @@ internal sealed class AddTeamCommand
             Agents = Keeps(agents) ? before!.Agents : arguments.GetValue(agents)!,
             Voters = Keeps(voters) ? before!.Voters : arguments.GetValue(voters)!,
             Locks = Keeps(locks) ? before!.Locks : [.. arguments.GetValue(locks)!.Distinct(StringComparer.Ordinal)],
+            Publishes = Keeps(publishes) ? before!.Publishes : [.. arguments.GetValue(publishes)!.Distinct(StringComparer.Ordinal)],
+            Subscribes = Keeps(subscribes) ? before!.Subscribes : [.. arguments.GetValue(subscribes)!.Distinct(StringComparer.Ordinal)],
             Tenant = Keeps(tenant) ? before!.Tenant : arguments.GetValue(tenant)!,
             ForPeople = Keeps(people) ? before!.ForPeople : arguments.GetValue(people),
         };

@@ -105,10 +105,7 @@ internal sealed class ManagedBroker(ManagementApi api, TeamTarget target, string
             var lost = Lost(change);
             if (Permissions is { } held && (lost.Count > 0 || change.Shrinks || change.Before is null))
             {
-                await SetPermissionsAsync(
-                    TeamUser.Of(login, change.After.Types.Intersect(held.Types, StringComparer.Ordinal)),
-                    cancellationToken
-                );
+                await SetPermissionsAsync(held.With(change.After.Types.Intersect(held.Types, StringComparer.Ordinal)), cancellationToken);
                 // The broker checks permissions when a consumer starts, not for each delivery.
                 await CloseConnectionsAsync(cancellationToken);
             }

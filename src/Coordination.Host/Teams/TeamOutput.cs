@@ -53,6 +53,8 @@ internal static class TeamOutput
                 team.Agents.Count > 0 ? $"agents {string.Join(", ", team.Agents)}" : null,
                 team.Voters.Count > 0 ? $"voters {string.Join(", ", team.Voters)}" : null,
                 team.Locks.Count > 0 ? $"locks {string.Join(", ", team.Locks)}" : null,
+                team.Publishes.Count > 0 ? $"publishes {string.Join(", ", team.Publishes)}" : null,
+                team.Subscribes.Count > 0 ? $"subscribes to {string.Join(", ", team.Subscribes)}" : null,
                 team.ForPeople ? "for people" : null,
                 $"tenant {team.Tenant}",
             }.OfType<string>()

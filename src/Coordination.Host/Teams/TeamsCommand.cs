@@ -38,6 +38,8 @@ internal static class TeamsCommand
                         team.Voters,
                         team.ForPeople,
                         team.Locks,
+                        team.Publishes,
+                        team.Subscribes,
                     }),
                     _ =>
                     {

@@ -73,7 +73,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private RabbitMqHostSettings? Settings() =>
-        reads.Dialect.IsEmbedded ? null : (services.GetService<IBusInstance>()?.HostConfiguration as IRabbitMqHostConfiguration)?.Settings;
+        reads.Dialect.IsEmbedded ? null : (Bus?.HostConfiguration as IRabbitMqHostConfiguration)?.Settings;
 
     private async Task WatchAsync(RabbitMqHostSettings settings, CancellationToken stop)
     {
@@ -193,4 +193,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     private static partial void Unanswered(ILogger logger, Exception exception);
 
     private sealed record State(IReadOnlyList<QueueFlow>? Queues, string? Note);
+
+    private IBusInstance? Bus =>
+        services.GetService<OwnBus>()?.Instance ?? (Isolation.IsIn(services) ? null : services.GetService<IBusInstance>());
 }

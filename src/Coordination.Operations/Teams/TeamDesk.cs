@@ -23,6 +23,8 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
             yield return $"'{team.Tenant}' is not a valid tenant: use 1 to 64 of a-z 0-9 -.";
         foreach (var prefix in team.Locks.Where(prefix => !LockPrefix().IsMatch(prefix)))
             yield return $"'{prefix}' is not a valid lock prefix: use 1 to 200 letters, digits and / - _ . : @ # = + ~, as in account/, or * alone for every name.";
+        foreach (var type in team.Publishes.Concat(team.Subscribes).Where(type => !EventRules.IsType(type)))
+            yield return $"'{type}' is not a valid event type: write its namespace, a colon and its name, as in Claims.Contracts:ClaimFinished.";
         if (team.ForPeople && team.Types.Any())
             yield return "A team for people cannot have agents or voters, because an agent could then answer as a person.";
         foreach (var other in others.Where(other => other.Name != team.Name))

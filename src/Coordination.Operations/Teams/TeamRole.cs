@@ -18,6 +18,7 @@ internal static class TeamRole
     {
         var role = Quoted(team.Login);
         var (agents, voters, locks) = (string.Join(',', team.Agents), string.Join(',', team.Voters), string.Join(',', team.Locks));
+        var (publishes, subscribes) = (string.Join(',', team.Publishes), string.Join(',', team.Subscribes));
         string[] begin =
         [
             LockTimeout,
@@ -40,10 +41,11 @@ internal static class TeamRole
         string[] end =
         [
             $"""
-                INSERT INTO coordination.team (name, tenant, agents, voters, for_people, locks, changed_at)
-                VALUES ('{team.Name}', '{team.Tenant}', '{agents}', '{voters}', {team.ForPeople}, '{locks}', clock_timestamp())
+                INSERT INTO coordination.team (name, tenant, agents, voters, for_people, locks, publishes, subscribes, changed_at)
+                VALUES ('{team.Name}', '{team.Tenant}', '{agents}', '{voters}', {team.ForPeople}, '{locks}', '{publishes}', '{subscribes}', clock_timestamp())
                 ON CONFLICT (name) DO UPDATE SET tenant = excluded.tenant, agents = excluded.agents, voters = excluded.voters,
-                    for_people = excluded.for_people, locks = excluded.locks, changed_at = excluded.changed_at
+                    for_people = excluded.for_people, locks = excluded.locks, publishes = excluded.publishes, subscribes = excluded.subscribes,
+                    changed_at = excluded.changed_at
                 """,
             .. TeamGrants.RevokeUnlisted(team.Login),
             .. Revoke(team.Login, database),

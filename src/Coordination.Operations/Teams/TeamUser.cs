@@ -9,22 +9,27 @@ internal sealed record TeamUser(string Login, string Configure, string Write, st
     public IReadOnlyList<string> Types => [.. Read.Trim('^', '(', ')', '$').Split('|').Select(Wire.AgentTypeOf).OfType<string>()];
 
     /// <summary>Whether a team command could have written these permissions.</summary>
-    public bool IsOfATeam => this == Of(Login, Types);
+    public bool IsOfATeam => this == With(Types);
 
-    public static TeamUser Of(Team team) => Of(team.Login, team.Types);
-
-    public static TeamUser Of(string login, IEnumerable<string> agentTypes)
+    /// <summary>Returns these permissions for other agent types. Those for the team's event queue stay.</summary>
+    public TeamUser With(IEnumerable<string> agentTypes)
     {
-        var rights = QueueRights.Of(new Team { Name = "", Agents = [.. agentTypes] });
+        var team = new Team { Name = Team.NameOf(Login), Agents = [.. agentTypes] };
+        return Of(Read.Trim('^', '(', ')', '$').Split('|').Contains(team.EventQueue) ? team with { Subscribes = ["any"] } : team);
+    }
+
+    public static TeamUser Of(Team team)
+    {
+        var rights = QueueRights.Of(team);
         return new TeamUser(
-            login,
+            team.Login,
             Names(rights.Where(right => right.MayConfigure)),
             Names(rights.Where(right => right.MayWrite)),
             Names(rights.Where(right => right.MayRead))
         );
     }
 
-    // Names contain only a-z, 0-9 and -, which need no escaping.
+    // Names contain only a-z, 0-9, _ and -, which need no escaping.
     private static string Names(IEnumerable<QueueRight> rights) =>
         string.Join('|', rights.Select(right => right.Name)) is { Length: > 0 } names ? $"^({names})$" : "^$";
 }

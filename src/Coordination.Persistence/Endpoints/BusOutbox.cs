@@ -38,7 +38,7 @@ public sealed class BusOutbox(IUnitOfWorkFactory units) : IAsyncDisposable
 /// <summary>Chooses what a scope's send and publish endpoints write to: the consumer's unit of work, or the scope's own.</summary>
 internal sealed class OutboxScopedBusContextProvider(
     IBus bus,
-    BusOutbox outbox,
+    ScopeOutbox outbox,
     Bind<IBus, IClientFactory> clients,
     IScopedConsumeContextProvider consuming,
     IServiceProvider services
@@ -49,7 +49,7 @@ internal sealed class OutboxScopedBusContextProvider(
             ? new ConsumeContextScopedBusContext(consuming.GetContext(), clients.Value)
             : new OutboxScopedBusContext(bus, outbox, clients.Value, services);
 
-    private sealed class OutboxScopedBusContext(IBus bus, BusOutbox outbox, IClientFactory clients, IServiceProvider services)
+    private sealed class OutboxScopedBusContext(IBus bus, ScopeOutbox outbox, IClientFactory clients, IServiceProvider services)
         : ScopedBusContext,
             OutboxSendContext
     {
@@ -67,7 +67,7 @@ internal sealed class OutboxScopedBusContextProvider(
         public Task AddSend<T>(SendContext<T> context)
             where T : class
         {
-            outbox.Work.Send(context.ToOutgoing());
+            outbox.Add(context.ToOutgoing(), typeof(T));
             return Task.CompletedTask;
         }
 

@@ -45,6 +45,8 @@ internal static class Provenance
     private static Problem? Sender(string? user, string? contractId, GuardOptions options)
     {
         var allowed = contractId is null ? null : options.UsersByContract.GetValueOrDefault(contractId);
+        // The second version of a result must not open a way around an existing list for the first.
+        allowed ??= contractId == "step.completed.v2" ? options.UsersByContract.GetValueOrDefault("step.completed.v1") : null;
         if (string.IsNullOrEmpty(user))
         {
             return options.RequireUserId || allowed is not null

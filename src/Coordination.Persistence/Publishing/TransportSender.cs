@@ -1,5 +1,5 @@
+using MassTransit;
 using MassTransit.RabbitMqTransport.Configuration;
-using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -51,7 +51,7 @@ internal sealed class TransportSender(
     public Task StartAsync(CancellationToken cancellationToken)
     {
         endpoints.Build();
-        var instance = services.GetRequiredService<IBusInstance>();
+        var instance = services.GetRequiredService<OwnBus>().Instance;
         bus = new BusSender(instance.BusControl, services.GetRequiredService<IUnitOfWorkFactory>().Dialect.IsEmbedded);
         if (instance.HostConfiguration is IRabbitMqHostConfiguration { Settings: { } settings })
         {
@@ -121,6 +121,16 @@ internal sealed class TransportSender(
                 }
             }
         }
+        else if (DomainEvents.IsPublished(message))
+        {
+            // Without a bus of the application, the event has no subscriber.
+            await (
+                services.GetService<IBusControl>() is { } own
+                    ? DomainEvents.PublishAsync(own, message, cancellationToken)
+                    : Task.CompletedTask
+            ).ConfigureAwait(false);
+            return;
+        }
         else if (isLocal)
         {
             SendLocally(message);
@@ -140,7 +150,9 @@ internal sealed class TransportSender(
         }
         else if (message.Mandatory)
         {
-            throw new UndeliverableException($"There is no endpoint {message.Destination} in this process.");
+            throw new UndeliverableException(
+                $"There is no endpoint {message.Destination} in this process.{MissingCall(Wire.EndpointOf(message.Destination))}"
+            );
         }
     }
 
@@ -149,7 +161,8 @@ internal sealed class TransportSender(
     {
         if (IsContract(message))
         {
-            return message.Destination["exchange:".Length..];
+            var name = message.Destination["exchange:".Length..];
+            return DomainEvents.IsPublished(message) ? Uri.UnescapeDataString(name) : name;
         }
 
         // The bus' own addresses: rabbitmq://host/virtual-host/name. Published events need its publish topology, options its topology.
@@ -164,4 +177,12 @@ internal sealed class TransportSender(
     private static bool IsContract(OutgoingMessage message) =>
         message.Destination.StartsWith("exchange:", StringComparison.Ordinal)
         && !message.Destination.Contains('?', StringComparison.Ordinal);
+
+    private static string MissingCall(string endpoint) =>
+        endpoint switch
+        {
+            Wire.RunsEndpoint or Wire.RegistryEndpoint => " Call AddRuns() in AddCoordination.",
+            Wire.BallotsEndpoint => " Call AddConsensus() in AddCoordination.",
+            _ => Wire.AgentTypeOf(endpoint) is null ? "" : " Register its agent with AddAgent or AddVoter.",
+        };
 }

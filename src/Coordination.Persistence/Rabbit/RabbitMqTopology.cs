@@ -2,6 +2,7 @@ using System.Security.Authentication;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Persistence;
 
@@ -12,7 +13,14 @@ internal static class RabbitMqTopology
     {
         var (login, lifetime) = (context.GetRequiredService<BrokerLogin>(), context.GetService<IHostApplicationLifetime>());
         context.GetRequiredService<GuardOptions>().OwnUser = BrokerAddress.Parse(options.Uri).User;
-        Host(cfg, options, () => login.WaitAsync(lifetime?.ApplicationStopping ?? CancellationToken.None));
+        // If the host waits for this bus, the connection that tries the login has not been started yet.
+        var startsFirst =
+            !Isolation.IsIn(context) && context.GetService<IOptions<MassTransitHostOptions>>()?.Value.WaitUntilStarted is true;
+        Host(
+            cfg,
+            options,
+            () => startsFirst ? Task.CompletedTask : login.WaitAsync(lifetime?.ApplicationStopping ?? CancellationToken.None)
+        );
         cfg.AddDeserializer(new ContractDeserializer());
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using MassTransit;
-using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -45,8 +44,8 @@ internal sealed class LocalEndpoints(IServiceProvider services)
         built = true;
         var units = services.GetRequiredService<IUnitOfWorkFactory>();
         var logger = services.GetRequiredService<ILogger<LocalEndpoint>>();
-        var host = services.GetRequiredService<IBusInstance>().HostConfiguration;
-        var context = services.GetRequiredService<IBusRegistrationContext>();
+        var host = services.GetRequiredService<OwnBus>().Instance.HostConfiguration;
+        var context = services.GetRequiredService<OwnBus>().Context;
         var handsOver = services.GetRequiredService<IOptions<OutboxOptions>>().Value.HandOver;
         foreach (var contribution in services.GetServices<IEndpointContribution>())
         {

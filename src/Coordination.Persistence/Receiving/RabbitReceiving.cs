@@ -1,6 +1,5 @@
 using MassTransit;
 using MassTransit.RabbitMqTransport.Configuration;
-using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -79,7 +78,7 @@ internal sealed partial class RabbitReceiving(
     }
 
     private RabbitMqHostSettings? Settings() =>
-        (services.GetRequiredService<IBusInstance>().HostConfiguration as IRabbitMqHostConfiguration)?.Settings;
+        (services.GetRequiredService<OwnBus>().Instance.HostConfiguration as IRabbitMqHostConfiguration)?.Settings;
 
     // A queue that cannot be declared must not block messages for other destinations.
     private void Tried()

@@ -19,6 +19,16 @@ public sealed class CoordinationBuilder
         return this;
     }
 
+    /// <summary>
+    /// Leaves <c>IBus</c>, the scoped endpoints, <c>NpgsqlDataSource</c>, MassTransit's host options and the health checks to the application. Coordination then has
+    /// a bus and a data source of its own. This is automatic if the application has called <c>AddMassTransit</c> before.
+    /// </summary>
+    public CoordinationBuilder Isolate()
+    {
+        Services.Isolate();
+        return this;
+    }
+
     /// <summary>Adds a receive endpoint.</summary>
     public CoordinationBuilder AddEndpoint(
         string name,

@@ -19,6 +19,11 @@ public static class CoordinationServiceCollectionExtensions
         Failpoint.RefuseInProduction();
         RequireReflection();
         var builder = new CoordinationBuilder(services);
+        if (services.Any(service => service.ServiceType == typeof(IBus)))
+        {
+            builder.Isolate();
+        }
+
         configure(builder);
         builder.Check();
 
@@ -31,15 +36,10 @@ public static class CoordinationServiceCollectionExtensions
         services.TryAddSingleton<Guard>();
         services.TryAddSingleton<ParkFaulted>();
         services.AddHostedService<SchemaAtStart>();
-        services
-            .AddHealthChecks()
-            .AddCheck<OutboxHealth>("outbox", tags: ["ready"])
-            .AddCheck<ReceivingHealth>("receiving", tags: ["ready"]);
-
-        services.AddMassTransit(bus =>
+        services.AddOwnHealthCheck<OutboxHealth>("outbox");
+        services.AddOwnHealthCheck<ReceivingHealth>("receiving");
+        services.AddOwnBus(bus =>
         {
-            bus.DisableUsageTelemetry();
-            bus.AddCoordinationOutbox(outbox => outbox.UseBusOutbox());
             builder.ApplyBus(bus);
             switch (builder.Transport)
             {
@@ -53,15 +53,15 @@ public static class CoordinationServiceCollectionExtensions
                     break;
             }
         });
-        // The bus keeps retrying while the broker is unavailable, and the host starts without waiting for it.
-        services
-            .AddOptions<MassTransitHostOptions>()
-            .Configure(options =>
-            {
-                options.WaitUntilStarted = false;
-                options.StopTimeout = TimeSpan.FromSeconds(30);
-            });
         return services;
+    }
+
+    /// <summary>Adds the health checks of an isolated Coordination, which otherwise has none. Their names begin with <c>coordination-</c>, and their tag is <c>ready</c>.</summary>
+    public static IHealthChecksBuilder AddCoordinationChecks(this IHealthChecksBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.TryAddSingleton(new OwnHealthChecks.Wanted());
+        return builder;
     }
 
     /// <summary>Uses the in-process transport. Together with SQLite, it needs no external services.</summary>

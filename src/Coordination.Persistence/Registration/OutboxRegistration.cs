@@ -23,6 +23,7 @@ public static class CoordinationOutboxRegistration
         Failpoint.RefuseInProduction();
         IServiceCollection services = bus;
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(typeof(OwnBus), OwnBus.TypeFor(bus));
         services.TryAddSingleton<PersistenceMetrics>();
         services.TryAddScoped<IOutboxContextFactory<CoordinationOutbox>, UnitOfWorkFilter>();
         services.TryAddSingleton(new GuardOptions());
@@ -44,14 +45,18 @@ public static class CoordinationOutboxRegistration
         services.AddHostedService(provider => provider.GetRequiredService<RabbitReceiving>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<OutboxOptions>, OutboxOptionsValidation>());
         services.AddOptions<OutboxOptions>().ValidateOnStart();
-        services.TryAddScoped<IMessageScheduler>(provider => new MessageScheduler(
-            new OutboxScheduleProvider(
-                provider.GetRequiredService<ISendEndpointProvider>(),
-                work: null,
-                provider.GetRequiredService<ITimers>()
-            ),
-            provider.GetRequiredService<IBus>().Topology
-        ));
+        if (!Isolation.IsIn(services))
+        {
+            services.TryAddScoped<IMessageScheduler>(provider => new MessageScheduler(
+                new OutboxScheduleProvider(
+                    provider.GetRequiredService<ISendEndpointProvider>(),
+                    work: null,
+                    provider.GetRequiredService<ITimers>()
+                ),
+                provider.GetRequiredService<IBus>().Topology
+            ));
+        }
+
         if (Failpoint.IsOn)
         {
             bus.AddReceiveObserver<AcknowledgedFailpoint>();
@@ -112,7 +117,8 @@ public sealed class CoordinationOutboxConfigurator
     /// </summary>
     public CoordinationOutboxConfigurator UseBusOutbox()
     {
-        services.TryAddScoped<BusOutbox>();
+        services.TryAddScoped<ScopeOutbox>();
+        services.TryAddScoped(provider => provider.GetRequiredService<ScopeOutbox>().HandOut());
         services.Replace(ServiceDescriptor.Scoped<IScopedBusContextProvider<IBus>, OutboxScopedBusContextProvider>());
         return this;
     }

@@ -61,6 +61,9 @@ public abstract record RunAction
     /// <summary>Publish an event of the run.</summary>
     public sealed record Publish(IRunMessage Message) : RunAction;
 
+    /// <summary>Publish a domain event of a step.</summary>
+    internal sealed record Emit(string StepId, int Position, StepEvent Event, IReadOnlyList<Team> Subscribers) : RunAction;
+
     /// <summary>Store the next version of a shared record.</summary>
     internal sealed record WriteRecord(RecordVersion Version) : RunAction;
 
@@ -147,11 +150,20 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
     /// <summary>The teams, which may use only the lock names that they were granted. They are loaded only for a run with locks.</summary>
     internal IEnumerable<Team> Teams { get; init; } = [];
 
+    /// <summary>The team that has sent a result with events; null for a sender without a team, which may publish any.</summary>
+    internal Team? Publisher { get; init; }
+
+    /// <summary>The teams of the run's tenant. They are loaded only for a result with events.</summary>
+    internal IReadOnlyList<Team> Subscribers { get; init; } = [];
+
     /// <summary>The holder of locks above a new run.</summary>
     internal LockScope? Outer { get; init; }
 
     /// <summary>The login of the team that submits a new run.</summary>
     internal string? Submitter { get; init; }
+
+    /// <summary>What in the plan of a new run cannot resolve.</summary>
+    internal string? Warning { get; init; }
 
     /// <summary>Attempts that this decision withdraws before any worker has started them.</summary>
     internal IReadOnlySet<(string StepId, int Attempt)> Withdrawn { get; init; } = ImmutableHashSet<(string, int)>.Empty;

@@ -10,7 +10,11 @@ internal abstract record SubmissionVerdict
 {
     private SubmissionVerdict() { }
 
-    internal sealed record Start(ParentRun? Parent) : SubmissionVerdict;
+    internal sealed record Start(ParentRun? Parent) : SubmissionVerdict
+    {
+        /// <summary>What in the plan cannot resolve; null if nothing is known to be wrong.</summary>
+        public string? Warning { get; init; }
+    }
 
     /// <summary>An unfinished run has the same business scope, and the submitter shares its result.</summary>
     internal sealed record Join(Guid RunId) : SubmissionVerdict;
@@ -22,7 +26,14 @@ internal abstract record SubmissionVerdict
 }
 
 /// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree and business scope. It writes nothing.</summary>
-internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams teams, KnownContracts contracts, DatabaseClock clock)
+internal sealed class RunAdmission(
+    RunLimits limits,
+    RunStore store,
+    KnownTeams teams,
+    KnownContracts contracts,
+    KnownSchemas schemas,
+    DatabaseClock clock
+)
 {
     // The submission, the command and the reply each use one hop, and a message that arrives with none left is refused.
     private const int MinimumHops = 3;
@@ -56,11 +67,17 @@ internal sealed class RunAdmission(RunLimits limits, RunStore store, KnownTeams 
             return ForAnnouncement;
         if (problems.Count > 0)
             return new SubmissionVerdict.Reject(problems);
+        var wiring = await schemas.ProblemsAsync(submission.Plan, token);
+        if (wiring.Count > 0 && schemas.IsStrict)
+            return new SubmissionVerdict.Reject(wiring);
 
         var holder = await HolderAsync(submission, delivery);
         return holder switch
         {
-            null => new SubmissionVerdict.Start(parent),
+            null => new SubmissionVerdict.Start(parent)
+            {
+                Warning = wiring.Count == 0 ? null : Text.Bounded(string.Join("; ", wiring.Take(5).Select(one => one.Message)), 500),
+            },
             // Joining a run that is being cancelled or compensated would only share its failure.
             { IsEnding: true } => ForEndOfScope,
             { } other when team is not null && Watchers.JoinRefusal(team, other.WatchedBy) is { } conflict => new SubmissionVerdict.Reject([

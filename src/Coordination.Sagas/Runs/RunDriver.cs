@@ -43,13 +43,14 @@ public sealed class RunDriver
         StopReach reach,
         KnownTeams teams,
         KnownContracts contracts,
+        KnownSchemas schemas,
         Func<double> jitter,
         ILogger<RunDriver> logger
     )
     {
         (this.limits, this.store, this.mail, this.clock) = (limits, store, mail, clock);
         (this.metrics, this.reach, this.teams, this.jitter, this.logger) = (metrics, reach, teams, jitter, logger);
-        admission = new RunAdmission(limits, store, teams, contracts, clock);
+        admission = new RunAdmission(limits, store, teams, contracts, schemas, clock);
         this.attempts = new RunAttempts(store, attempts, window, clock);
         writer = new RunWriter(store, mail, this.attempts, attempts, metrics, ends, logger);
         messages = new MessageIntake(mail, ends, logger);
@@ -67,8 +68,8 @@ public sealed class RunDriver
         context.Saga.IsNothing = verdict is not SubmissionVerdict.Start;
         switch (verdict)
         {
-            case SubmissionVerdict.Start(var parent):
-                await BeginAsync(submission, parent, context.Saga, delivery);
+            case SubmissionVerdict.Start start:
+                await BeginAsync(submission, start, context.Saga, delivery);
                 break;
             case SubmissionVerdict.Join(var running):
                 store.Joined(work, submission.RunId, running);
@@ -105,10 +106,10 @@ public sealed class RunDriver
         };
         switch (await admission.CheckAsync(rerun.Submission, onBehalf))
         {
-            case SubmissionVerdict.Start:
+            case SubmissionVerdict.Start start:
                 context.Saga.IsNothing = false;
                 store.Reruns.Start(delivery.Work, rerun);
-                await BeginAsync(rerun.Submission, parent: null, context.Saga, onBehalf, rerun);
+                await BeginAsync(rerun.Submission, start, context.Saga, onBehalf, rerun);
                 break;
             case SubmissionVerdict.Join(var running):
                 // Joining would drop the step and the corrections without a word.
@@ -264,9 +265,18 @@ public sealed class RunDriver
     internal static MessageRefusedException UnknownRun(IRunMessage message) =>
         new(ReasonCode.ContractInvalid, $"There is no run {message.RunId}.");
 
-    private async ValueTask BeginAsync(SubmitRun submission, ParentRun? parent, RunSaga saga, RunDelivery delivery, Rerun? rerun = null)
+    private async ValueTask BeginAsync(
+        SubmitRun submission,
+        SubmissionVerdict.Start start,
+        RunSaga saga,
+        RunDelivery delivery,
+        Rerun? rerun = null
+    )
     {
         var (work, cause, team, _) = delivery;
+        var parent = start.Parent;
+        if (start.Warning is { } warning)
+            logger.PlanCannotResolve(submission.RunId, submission.Plan.Name, warning);
         if (submission.BusinessScope is { } scope)
             store.TakeScope(work, cause.Tenant, submission.Requester, scope, submission.RunId);
         if (parent is not null && submission.Parent is { } caller)
@@ -294,6 +304,7 @@ public sealed class RunDriver
                 Called = [],
                 Outer = parent?.Holder,
                 Submitter = team?.Login,
+                Warning = start.Warning,
             },
             before: null,
             isLockWake: false,
@@ -314,6 +325,11 @@ public sealed class RunDriver
         return message switch
         {
             RunTimerDue due => await attempts.OnTimerAsync(work, run, saga.Tenant, due, known, token),
+            StepCompleted { Events.Count: > 0 } => known with
+            {
+                Publisher = delivery.Team,
+                Subscribers = [.. (await teams.GetAsync(token)).Values.Where(team => team.Tenant == saga.Tenant)],
+            },
             StepFailed { Contract: not null } unread when run.Find(unread.StepId) is { } step => known with
             {
                 Contracts = await store.ContractsOfAsync(work, step.AgentType, token),

@@ -33,4 +33,11 @@ internal static partial class RunLog
 
     [LoggerMessage(4105, LogLevel.Debug, "{Message} had no effect on run {RunId}, {Reason}: {Detail}")]
     public static partial void MessageWithoutEffect(this ILogger logger, string message, Guid runId, string reason, string? detail);
+
+    [LoggerMessage(
+        4108,
+        LogLevel.Warning,
+        "Run {RunId} ({Plan}) starts, and is expected to fail: {Problems}. RunsOptions.StrictSchemas rejects such a plan"
+    )]
+    public static partial void PlanCannotResolve(this ILogger logger, Guid runId, string plan, string problems);
 }

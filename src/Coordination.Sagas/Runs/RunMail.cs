@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
@@ -115,11 +117,21 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
                 case RunAction.ClearTimer timer:
                     work.CancelTimer(timer.Timer.Token(run.RunId));
                     break;
+                case RunAction.Emit emit:
+                    Emit(work, emit, Of(saga, cause));
+                    break;
                 case RunAction.Publish happened:
                     work.Send(ContractOutgoing.Publish(happened.Message, Of(saga, cause)) with { Ordered = true });
                     break;
             }
         }
+    }
+
+    private static void Emit(IUnitOfWork work, RunAction.Emit emit, Envelope envelope)
+    {
+        var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"event|{envelope.RunId}|{emit.StepId}|{emit.Position}")).AsSpan(0, 16));
+        foreach (var message in DomainEvents.Messages(emit.Event, envelope with { MessageId = id, StepId = emit.StepId }, emit.Subscribers))
+            work.Send(message);
     }
 
     private static void Store(IUnitOfWork work, Guid runId, RunAction command)

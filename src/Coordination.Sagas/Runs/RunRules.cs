@@ -50,7 +50,13 @@ public static class RunRules
         );
         turn.Record(
             HistoryEvents.Accepted,
-            data: [("plan", plan.Name), ("requester", submission.Requester), ("source", rerun?.Request.SourceRunId.ToString())]
+            data:
+            [
+                ("plan", plan.Name),
+                ("requester", submission.Requester),
+                ("source", rerun?.Request.SourceRunId.ToString()),
+                ("warning", context.Warning),
+            ]
         );
         turn.Reuse(rerun?.Reused ?? []);
         turn.Publish(new RunAccepted { RunId = submission.RunId, DeadlineMs = (long)deadline.TotalMilliseconds });
@@ -84,7 +90,15 @@ public static class RunRules
                 break;
             case StepFailed failed when turn.IsCurrent(failed, StepStatus.Compensating):
                 turn.Worked(failed.StepId, failed.WorkedMs);
-                turn.CompensationFailed(failed.StepId, failed.Class, failed.Reason, failed.Detail, failed.IncidentId, failed.RetryAfterMs);
+                if (!turn.IsForAnother(failed))
+                    turn.CompensationFailed(
+                        failed.StepId,
+                        failed.Class,
+                        failed.Reason,
+                        failed.Detail,
+                        failed.IncidentId,
+                        failed.RetryAfterMs
+                    );
                 break;
             case StepCompensated compensated when turn.IsCurrent(compensated, StepStatus.Compensating):
                 turn.Worked(compensated.StepId, compensated.WorkedMs);

@@ -215,7 +215,7 @@ public sealed record StepState
     /// <summary>Counts every command sent for this step, including compensations, so that the number identifies one attempt. It is 0 before the first dispatch.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>The contract to dispatch under, if the plan names none and an agent with another contract could not read the input.</summary>
+    /// <summary>The contract to dispatch under, if the plan names none and an agent with another contract could not read the input. Once a step with a compensation is done, the contract that executed it.</summary>
     public string? Contract { get; init; }
 
     /// <summary>Contracts whose agents could not read the input.</summary>

@@ -52,6 +52,8 @@ internal sealed partial class RunTurn
             RetryOrFail(step.Id, FailureClass.Transient, ReasonCode.VersionSkew, RecordsIgnored, incidentId: null, retryAfterMs: null);
             return;
         }
+        if (WaitsForRight(message))
+            return;
         var bytes = JsonSize.Of(message.Output);
         var kept = StoredBytes + bytes;
         var detail =
@@ -59,7 +61,7 @@ internal sealed partial class RunTurn
                 ? $"the output has {bytes} bytes, at most {context.Limits.MaxOutputBytes} are allowed: return a reference instead"
             : kept > context.Limits.MaxStoredBytes
                 ? $"the output has {bytes} bytes; with it the run would store {kept} of at most {context.Limits.MaxStoredBytes}: return a reference instead"
-            : RecordsFault(step, message.Records);
+            : RecordsFault(step, message.Records) ?? EventRules.Fault(message.Events ?? []);
         if (detail is not null)
         {
             // The agent did its work and the run cannot use it.
@@ -80,6 +82,7 @@ internal sealed partial class RunTurn
                     {
                         Status = StepStatus.Done,
                         Output = message.Output,
+                        Contract = plan[step.Id].Compensation is null ? s.Contract : message.Contract ?? s.Contract,
                         StoredBytes = s.StoredBytes + bytes,
                         CompletedAs = position,
                         InDoubt = false,
@@ -91,8 +94,14 @@ internal sealed partial class RunTurn
                         EndedAt = context.Now,
                     }
             );
-            Record(HistoryEvents.StepCompleted, step.Id, message.Attempt, [("missing", missing), ("forgotten", forgotten)]);
+            Record(
+                HistoryEvents.StepCompleted,
+                step.Id,
+                message.Attempt,
+                [("missing", missing), ("forgotten", forgotten), ("eventsRefused", EventsRefusal(message))]
+            );
             WriteRecords(step, message.Records);
+            Emit(message);
         }
         Advance();
     }

@@ -77,10 +77,12 @@ internal sealed partial class RunTurn
         return TimeSpan.FromMilliseconds(ceiling.TotalMilliseconds * context.Jitter);
     }
 
-    /// <summary>Redispatches a step whose agent could not read the input to an agent with another contract. Each contract is tried once.</summary>
+    /// <summary>Redispatches a step or a compensation whose agent could not read the input to an agent with another contract. Each contract is tried once.</summary>
     public bool IsForAnother(StepFailed failed)
     {
-        if (failed.Contract is not { } unread || run.Ending is not null || plan[failed.StepId].Contract is not null)
+        var (step, isCompensation) = (plan[failed.StepId], At(failed.StepId).Status == StepStatus.Compensating);
+        var mayRedispatch = isCompensation ? step.Compensation!.AgentType == step.AgentType : run.Ending is null;
+        if (failed.Contract is not { } unread || !mayRedispatch || step.Contract is not null)
             return false;
         ImmutableArray<string> all = [.. At(failed.StepId).Unread ?? [], unread];
         if (context.Contracts.Except(all, StringComparer.Ordinal).Order(StringComparer.Ordinal).FirstOrDefault() is not { } other)
@@ -88,7 +90,7 @@ internal sealed partial class RunTurn
         Update(failed.StepId, s => s with { Contract = other, Unread = all });
         Wait(
             failed.StepId,
-            StepStatus.RetryWait,
+            isCompensation ? StepStatus.CompensationWait : StepStatus.RetryWait,
             TimeSpan.Zero,
             At(failed.StepId).Failures,
             failed.Reason,

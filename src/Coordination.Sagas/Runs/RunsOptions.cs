@@ -71,8 +71,8 @@ public sealed class RunsOptions
     public LoopPolicy Loops { get; set; } = LoopPolicy.Warn;
 
     /// <summary>
-    /// Rejects plans that may use a contract whose schema a live worker has changed without a new version, until an operator accepts the change. Off: the
-    /// change is only shown and logged.
+    /// Rejects plans that may use a contract whose schema a live worker has changed without a new version, until an operator accepts the change. It also rejects
+    /// plans with a pointer, an input member or a policy that cannot resolve. Off: both are only shown and logged.
     /// </summary>
     public bool StrictSchemas { get; set; }
 

@@ -1,5 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
@@ -47,6 +48,13 @@ public static class RunsRegistration
         builder.Services.AddSingleton<CommandWindow>();
         builder.Services.AddHostedService<CommandSweep>();
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<KnownContracts>(services, settings.StrictSchemas));
+        builder.Services.AddSingleton(services => new KnownSchemas(
+            services.GetRequiredService<IUnitOfWorkFactory>(),
+            services.GetServices<LocalContract>(),
+            PoliciesOf(services),
+            settings.StrictSchemas,
+            services.GetRequiredService<TimeProvider>()
+        ));
         builder.Services.AddSingleton(services => new RunDriver(
             settings.ToLimits(),
             new RunStore(services.GetRequiredService<IUnitOfWorkFactory>().Dialect, settings, () => LocalAgentTypes(services, _ => true)),
@@ -64,6 +72,7 @@ public static class RunsRegistration
             services.GetRequiredService<StopReach>(),
             services.GetRequiredService<KnownTeams>(),
             services.GetRequiredService<KnownContracts>(),
+            services.GetRequiredService<KnownSchemas>(),
             Random.Shared.NextDouble,
             services.GetRequiredService<ILogger<RunDriver>>()
         ));
@@ -86,7 +95,7 @@ public static class RunsRegistration
             (context, endpoint) => endpoint.ConfigureSaga<RunSaga>(context),
             settings.Concurrency,
             settings.Concurrency * 4,
-            early: ["run.submit.v1", "step.completed.v1", "step.compensated.v1"]
+            early: ["run.submit.v1", "step.completed.v1", "step.completed.v2", "step.compensated.v1"]
         );
         builder.AddEndpoint(
             Wire.RegistryEndpoint,
@@ -102,6 +111,11 @@ public static class RunsRegistration
         );
         return builder;
     }
+
+    /// <summary>Returns the names of the ballot policies; null if ballots may be hosted by another process.</summary>
+    private static List<string>? PoliciesOf(IServiceProvider services) =>
+        services.GetService<ConsensusOptions>()?.Policies.Select(policy => policy.Name).ToList()
+        ?? (services.GetRequiredService<IUnitOfWorkFactory>().Dialect.IsEmbedded ? [] : null);
 
     private static IEnumerable<string> LocalAgentTypes(IServiceProvider services, Func<IEndpointContribution, bool> which) =>
         services.GetServices<IEndpointContribution>().Where(which).Select(e => Wire.AgentTypeOf(e.Name)).OfType<string>();

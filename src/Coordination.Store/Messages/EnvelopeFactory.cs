@@ -26,13 +26,24 @@ public sealed class EnvelopeFactory(Sender self, TimeProvider clock)
     public Envelope CausedBy(Envelope cause) =>
         Stamp(cause with { CausationId = cause.MessageId, HopsLeft = Math.Max(0, cause.HopsLeft - 1), Deadline = null });
 
+    /// <summary>
+    /// Without a listener, ASP.NET Core starts an unrecorded activity for its logs. No sampler has decided that, so it must not keep the run from being traced.
+    /// </summary>
+    private static Activity? Parent =>
+        Activity.Current is { Recorded: false } current
+        && RootOf(current) is { OperationName: "Microsoft.AspNetCore.Hosting.HttpRequestIn", Source.Name: "", ParentId: null }
+            ? null
+            : Activity.Current;
+
+    private static Activity RootOf(Activity activity) => activity.Parent is { } parent ? RootOf(parent) : activity;
+
     private Envelope Stamp(Envelope envelope) =>
         envelope with
         {
             MessageId = Guid.CreateVersion7(clock.GetUtcNow()),
             Sender = Self,
             SentAt = clock.GetUtcNow(),
-            TraceParent = Activity.Current?.Id ?? envelope.TraceParent,
-            TraceState = Activity.Current?.TraceStateString ?? envelope.TraceState,
+            TraceParent = Parent?.Id ?? envelope.TraceParent,
+            TraceState = Parent?.TraceStateString ?? envelope.TraceState,
         };
 }

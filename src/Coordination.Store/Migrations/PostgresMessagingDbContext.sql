@@ -651,3 +651,10 @@ DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc,
 
 INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
 VALUES ('20261229220000_CallerRights', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+ALTER TABLE coordination.team ADD COLUMN publishes text;
+ALTER TABLE coordination.team ADD COLUMN subscribes text;
+
+INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
+VALUES ('20261230230000_TeamEvents', '10.0.15');

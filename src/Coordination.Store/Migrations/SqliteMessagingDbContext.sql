@@ -236,3 +236,9 @@ ALTER TABLE team ADD COLUMN locks TEXT;
 
 INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
 VALUES ('20261228080000_TeamLocks', '10.0.15');
+
+ALTER TABLE team ADD COLUMN publishes TEXT;
+ALTER TABLE team ADD COLUMN subscribes TEXT;
+
+INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
+VALUES ('20261230230000_TeamEvents', '10.0.15');

@@ -7,20 +7,20 @@ namespace Coordination.Store;
 /// Takes connections from the pool a few at a time, because each new connection costs the server a process. Other callers wait for their turn or for a returned
 /// connection. Otherwise a host that starts with a full queue would request a hundred at once, time out on a busy server and retry forever.
 /// </summary>
-internal sealed class PostgresConnections(NpgsqlDataSource pool)
+internal sealed class PostgresConnections(StoreDataSource source)
 {
     private const int AtOnce = 4;
 
     // Bounds the wait for a turn, in case new connections hang while pooled ones are free.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-    private readonly bool enlists = new NpgsqlConnectionStringBuilder(pool.ConnectionString).Enlist;
+    private readonly bool enlists = source.Candidates.Any(settings => settings.Enlist);
 
     private SemaphoreSlim Opening { get; } = new(AtOnce);
 
-    public string ConnectionString => pool.ConnectionString;
+    public string ConnectionString => source.Pool.ConnectionString;
 
     /// <summary>The maximum pool size.</summary>
-    public int Most { get; } = new NpgsqlConnectionStringBuilder(pool.ConnectionString).MaxPoolSize;
+    public int Most { get; } = source.Candidates.Min(settings => settings.MaxPoolSize);
 
     /// <summary>Opens a connection that is no part of the caller's transaction scope, also where the application's data source would enlist it.</summary>
     public ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default) =>
@@ -47,6 +47,7 @@ internal sealed class PostgresConnections(NpgsqlDataSource pool)
         var hasTurn = await Opening.WaitAsync(LongestWait, cancellationToken).ConfigureAwait(false);
         try
         {
+            var pool = await source.GetAsync(cancellationToken).ConfigureAwait(false);
             return await pool.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         }
         finally

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Coordination.Store;
 
-internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider clock) : StoreDatabase
+internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider clock) : StoreDatabase
 {
     // An arbitrary key, shared by all versions of this program.
     private const long MigrationLock = 0x636F6F7264; // "coord"
@@ -17,20 +17,20 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
     {
         get
         {
-            var settings = new NpgsqlConnectionStringBuilder(dataSource.ConnectionString);
+            var settings = new NpgsqlConnectionStringBuilder(source.Pool.ConnectionString);
             return $"PostgreSQL database {settings.Database ?? settings.Username} on {settings.Host}";
         }
     }
 
     public override void Use(DbContextOptionsBuilder options, string historyTable) =>
-        options.UseNpgsql(dataSource, postgres => postgres.MigrationsHistoryTable(historyTable, ModuleDbContext.SchemaName));
+        options.UseNpgsql(source.Pool, postgres => postgres.MigrationsHistoryTable(historyTable, ModuleDbContext.SchemaName));
 
     public override async Task<IReadOnlySet<string>> AppliedAsync(string historyTable, CancellationToken cancellationToken)
     {
         var applied = new HashSet<string>(StringComparer.Ordinal);
         try
         {
-            await using var command = dataSource.CreateCommand(
+            await using var command = source.Pool.CreateCommand(
                 $"SELECT \"MigrationId\" FROM {ModuleDbContext.SchemaName}.\"{historyTable}\""
             );
             await using var rows = await command.ExecuteReaderAsync(cancellationToken);
@@ -50,7 +50,7 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
 
     public override async Task RunAsync(string statements, CancellationToken cancellationToken)
     {
-        await using var connection = await dataSource.OpenConnectionAsync(cancellationToken);
+        await using var connection = await source.Pool.OpenConnectionAsync(cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         await using var command = new NpgsqlCommand(statements, connection, transaction) { CommandTimeout = 0 };
         await command.ExecuteNonQueryAsync(cancellationToken);
@@ -63,7 +63,7 @@ internal sealed class PostgresDatabase(NpgsqlDataSource dataSource, TimeProvider
     /// </summary>
     public override async Task<IAsyncDisposable> LockForMigrationAsync(CancellationToken cancellationToken)
     {
-        var connection = await dataSource.OpenConnectionAsync(cancellationToken);
+        var connection = await source.Pool.OpenConnectionAsync(cancellationToken);
         try
         {
             var began = clock.GetTimestamp();

@@ -41,7 +41,7 @@ internal sealed class SameDatabase(IUnitOfWorkFactory store, string connectionSt
 
     private static string Read(DbDataReader row) => row.GetString(0);
 
-    private static string AddressOf(string connectionString)
+    public static string AddressOf(string connectionString)
     {
         var settings = new NpgsqlConnectionStringBuilder(connectionString);
         return $"{settings.Database ?? settings.Username} on {settings.Host}, port {settings.Port}";

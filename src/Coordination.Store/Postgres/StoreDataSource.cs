@@ -1,19 +1,70 @@
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace Coordination.Store;
 
-/// <summary>The data source that the store works with: its own, or one that the application has registered in its place.</summary>
-internal sealed class StoreDataSource(NpgsqlDataSource pool, bool isOwn) : IDisposable, IAsyncDisposable
+/// <summary>The data source that the store works with: its own, or one that the application has registered after it.</summary>
+internal sealed partial class StoreDataSource : IDisposable, IAsyncDisposable
 {
-    public NpgsqlDataSource Pool => pool;
+    private const string HasSchema = """
+        SELECT EXISTS (SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+          WHERE n.nspname = 'coordination' AND starts_with(c.relname, '__migrations_'))
+        """;
 
-    public void Dispose()
+    private readonly NpgsqlDataSource own;
+    private readonly NpgsqlDataSource? applications;
+    private readonly ILogger? logger;
+    private NpgsqlDataSource? chosen;
+
+    public StoreDataSource(NpgsqlDataSource own) => chosen = this.own = own;
+
+    /// <summary>
+    /// Adopts the application's data source if it names the store's database. Releases up to 0.3 adopted any, so one that names another database is also
+    /// adopted if that has the store's schema. The first connection finds that out, because the database may be unavailable at startup.
+    /// </summary>
+    public StoreDataSource(NpgsqlDataSource own, NpgsqlDataSource applications, ILogger logger)
     {
-        if (isOwn)
-        {
-            pool.Dispose();
-        }
+        (this.own, this.applications, this.logger) = (own, applications, logger);
+        chosen =
+            SameDatabase.AddressOf(own.ConnectionString) == SameDatabase.AddressOf(applications.ConnectionString) ? applications : null;
     }
 
-    public ValueTask DisposeAsync() => isOwn ? pool.DisposeAsync() : ValueTask.CompletedTask;
+    /// <summary>Blocks while the choice is being made.</summary>
+    public NpgsqlDataSource Pool =>
+        Volatile.Read(ref chosen) ?? Detached.Run(() => GetAsync(CancellationToken.None).AsTask()).GetAwaiter().GetResult();
+
+    /// <summary>The settings of each data source that may be chosen.</summary>
+    public IEnumerable<NpgsqlConnectionStringBuilder> Candidates =>
+        (Volatile.Read(ref chosen) is { } known ? (NpgsqlDataSource[])[known] : [own, applications!]).Select(
+            source => new NpgsqlConnectionStringBuilder(source.ConnectionString)
+        );
+
+    public async ValueTask<NpgsqlDataSource> GetAsync(CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref chosen) is { } known)
+        {
+            return known;
+        }
+
+        await using var command = applications!.CreateCommand(HasSchema);
+        var adopts = await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is true;
+        if (Interlocked.CompareExchange(ref chosen, adopts ? applications : own, null) is null && adopts)
+        {
+            Adopted(logger!, SameDatabase.AddressOf(applications.ConnectionString), SameDatabase.AddressOf(own.ConnectionString));
+        }
+
+        return chosen;
+    }
+
+    public void Dispose() => own.Dispose();
+
+    public ValueTask DisposeAsync() => own.DisposeAsync();
+
+    [LoggerMessage(
+        7810,
+        LogLevel.Warning,
+        "The store uses the application's NpgsqlDataSource ({Adopted}), which has its schema, and not its own connection string ({Configured}). "
+            + "Correct the connection string, or call Isolate() in AddCoordination to use it"
+    )]
+    private static partial void Adopted(ILogger logger, string adopted, string configured);
 }

@@ -16,6 +16,11 @@ internal static class StoreServices
             );
         }
 
+        foreach (var placeholder in services.OfType<MissingStore>().ToList())
+        {
+            services.Remove(placeholder);
+        }
+
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IOutboxRelay, NullRelay>();
         services.AddSingleton<IOutboxStore, OutboxStore>();
@@ -41,4 +46,25 @@ internal static class StoreServices
         services.AddSingleton<RetentionSweep>();
         return services.AddHostedService(provider => provider.GetRequiredService<RetentionSweep>());
     }
+
+    /// <summary>Until a store is added, registers what agents and clients need of it as placeholders that name the missing call.</summary>
+    public static void RequireStore(this IServiceCollection services)
+    {
+        if (services.All(service => service.ServiceType != typeof(StoreDatabase)))
+        {
+            services.TryAdd(new MissingStore(typeof(IUnitOfWorkFactory)));
+            services.TryAdd(new MissingStore(typeof(EnvelopeFactory)));
+            services.TryAdd(new MissingStore(typeof(Contracts.Sender)));
+        }
+    }
+
+    private sealed class MissingStore(Type service)
+        : ServiceDescriptor(
+            service,
+            _ =>
+                throw new InvalidOperationException(
+                    "Coordination has no store. Call services.AddCoordination(...), or services.AddCoordinationClient(...) in a program that only submits runs."
+                ),
+            ServiceLifetime.Singleton
+        );
 }

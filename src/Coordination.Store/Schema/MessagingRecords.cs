@@ -65,6 +65,12 @@ internal sealed class TeamRecord
 
     /// <summary>The prefixes of the team's lock and record names, separated by commas.</summary>
     public string? Locks { get; set; }
+
+    /// <summary>The event types that the team may emit, separated by commas.</summary>
+    public string? Publishes { get; set; }
+
+    /// <summary>The event types that the team receives, separated by commas.</summary>
+    public string? Subscribes { get; set; }
     public DateTimeOffset ChangedAt { get; set; }
 }
 

@@ -15,6 +15,8 @@ internal sealed record Team
     /// <summary>The author of a message that had no <c>user-id</c>.</summary>
     public const string Anonymous = "(anonymous)";
 
+    public const string EventQueuePrefix = "events-";
+
     private const string Prefix = "team-";
 
     /// <summary>The team's name: 1 to 40 characters from <c>a-z 0-9 -</c>.</summary>
@@ -37,12 +39,22 @@ internal sealed record Team
     /// <summary>The prefixes of the lock and record names that the team may use; <c>*</c> allows every name.</summary>
     public IReadOnlyList<string> Locks { get; init; } = [];
 
+    /// <summary>The types of domain events that the team's agents may emit.</summary>
+    public IReadOnlyList<string> Publishes { get; init; } = [];
+
+    /// <summary>The types of domain events that hosts copy to <see cref="EventQueue"/>, from the runs of the team's tenant.</summary>
+    public IReadOnlyList<string> Subscribes { get; init; } = [];
+
+    public string EventQueue => EventQueuePrefix + Name;
+
     public bool MayLock(string name) => Locks.Any(prefix => prefix == "*" || name.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>All agent types that the team owns, including voters.</summary>
     public IEnumerable<string> Types => Agents.Concat(Voters).Distinct(StringComparer.Ordinal);
 
     public static string LoginOf(string name) => Prefix + name;
+
+    public static string NameOf(string login) => login[Prefix.Length..];
 
     /// <summary>Returns the given agent types that belong to a team of another tenant. That team can read whatever is sent to them.</summary>
     public static IEnumerable<string> OfOtherTenants(string tenant, IEnumerable<string> types, IEnumerable<Team> teams)

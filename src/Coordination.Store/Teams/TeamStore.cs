@@ -19,9 +19,13 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
         try
         {
             return await units.QueryAsync(
-                // The table of an older schema has no column for locks.
+                // The table of an older schema has no columns for locks and events.
                 new Statement(
-                    $"SELECT name, tenant, agents, voters, for_people, COALESCE(to_jsonb(t) ->> 'locks', '') FROM {table} t ORDER BY name"
+                    $"""
+                    SELECT name, tenant, agents, voters, for_people, COALESCE(to_jsonb(t) ->> 'locks', ''),
+                      COALESCE(to_jsonb(t) ->> 'publishes', ''), COALESCE(to_jsonb(t) ->> 'subscribes', '')
+                    FROM {table} t ORDER BY name
+                    """
                 ),
                 row => new Team
                 {
@@ -31,6 +35,8 @@ internal sealed class TeamStore(IUnitOfWorkFactory units)
                     Voters = Names(row.GetString(3)),
                     ForPeople = row.GetBoolean(4),
                     Locks = Names(row.GetString(5)),
+                    Publishes = Names(row.GetString(6)),
+                    Subscribes = Names(row.GetString(7)),
                 },
                 cancellationToken
             );

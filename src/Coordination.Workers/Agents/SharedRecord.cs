@@ -42,7 +42,7 @@ public sealed class SharedRecord<T>
             value,
             before =>
             {
-                var node = JsonSerializer.SerializeToNode(value, AgentJson.Options);
+                var node = JsonSerializer.SerializeToNode(WholeJson.Of(value));
                 KeepUnknownMembers(node, before, typeof(T));
                 return JsonSerializer.SerializeToElement(node, AgentJson.Options);
             }
@@ -50,7 +50,7 @@ public sealed class SharedRecord<T>
 
     private static void KeepUnknownMembers(JsonNode? node, JsonElement? before, Type type)
     {
-        var info = AgentJson.Options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+        var info = AgentJson.Reading.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
         if (
             node is not JsonObject members
             || before is not { ValueKind: JsonValueKind.Object } stored

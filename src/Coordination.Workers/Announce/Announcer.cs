@@ -61,36 +61,46 @@ internal sealed class Announcer(
     internal async Task AnnounceAsync(bool mandatory, CancellationToken cancellationToken)
     {
         await using var work = units.Create();
-        foreach (var agent in agents)
+        foreach (var agent in agents.DistinctBy(agent => agent.Type))
         {
             var envelope = envelopes.Root(Guid.CreateVersion7()) with { Sender = identity.As(agent.Type) };
-            var message = new AgentAnnounced
-            {
-                AgentType = agent.Type,
-                Instance = envelopes.Self.Instance,
-                Build = envelopes.Self.Build,
-                Contracts = [agent.Contract],
-                Compensates = agent.Adapter.Compensates,
-                Claims = true,
-                Owner = agent.Options.Owner,
-                Contact = agent.Options.Contact,
-                Purpose = agent.Options.Purpose,
-                Tools =
-                    agent.Options.Tools.Count == 0
-                        ? null
-                        : agent.Options.Tools.ToDictionary(tool => tool.Key, tool => EnumNames.Of(tool.Value), StringComparer.Ordinal),
-                // Empty limits are sent explicitly, because an earlier version of the agent may have announced some.
-                Calls = agent.Options.Calls ?? new CallLimits(),
-                IntervalMs = Math.Max(1, (long)Interval.TotalMilliseconds),
-                Schemas = agent.Adapter.Schemas is { } schemas and not { Input: null, Output: null }
-                    ? new Dictionary<string, ContractSchemas>(StringComparer.Ordinal) { [agent.Contract] = schemas }
-                    : null,
-                Deprecations = agent.Options.Deprecations.Count == 0 ? null : [.. agent.Options.Deprecations],
-                McpServers = [.. agent.Options.McpServers],
-            };
+            var message = AnnouncementOf(agent.Versions);
             work.Send(ContractOutgoing.To(Wire.RegistryEndpoint, message, envelope) with { Mandatory = mandatory });
         }
 
         await work.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Describes all versions of an agent type. Where their settings differ, the highest version's count.</summary>
+    private AgentAnnounced AnnouncementOf(IReadOnlyList<AgentRegistration> versions)
+    {
+        var settings = versions.Reverse().Select(version => version.Options).ToList();
+        var tools = settings
+            .SelectMany(one => one.Tools)
+            .DistinctBy(tool => tool.Key)
+            .ToDictionary(tool => tool.Key, tool => EnumNames.Of(tool.Value), StringComparer.Ordinal);
+        var schemas = versions
+            .Where(version => version.Adapter.Schemas is not (null or { Input: null, Output: null }))
+            .ToDictionary(version => version.Contract, version => version.Adapter.Schemas!, StringComparer.Ordinal);
+        var deprecations = settings.SelectMany(one => one.Deprecations).DistinctBy(deprecation => deprecation.Contract).ToList();
+        return new AgentAnnounced
+        {
+            AgentType = versions[0].Type,
+            Instance = envelopes.Self.Instance,
+            Build = envelopes.Self.Build,
+            Contracts = [.. versions.Select(version => version.Contract)],
+            Compensates = versions.Any(version => version.Adapter.Compensates),
+            Claims = true,
+            Owner = settings.Find(one => one.Owner is not null)?.Owner,
+            Contact = settings.Find(one => one.Contact is not null)?.Contact,
+            Purpose = settings.Find(one => one.Purpose is not null)?.Purpose,
+            Tools = tools.Count == 0 ? null : tools,
+            // Empty limits are sent explicitly, because an earlier version of the agent may have announced some.
+            Calls = settings.Find(one => one.Calls is not null)?.Calls ?? new CallLimits(),
+            IntervalMs = Math.Max(1, (long)Interval.TotalMilliseconds),
+            Schemas = schemas.Count == 0 ? null : schemas,
+            Deprecations = deprecations.Count == 0 ? null : deprecations,
+            McpServers = [.. settings.SelectMany(one => one.McpServers).DistinctBy(server => server.Name)],
+        };
     }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -31,7 +32,7 @@ internal sealed class CallFailedException(CallVerdict verdict, Exception? cause 
 /// <item><term>other HTTP 4xx</term><description>not done, no retry</description></item>
 /// <item><term>HTTP 5xx</term><description>perhaps done, retry</description></item>
 /// <item><term>name not found, connection refused, TLS refused</term><description>not done, retry</description></item>
-/// <item><term>connection broken, timeout, cancelled</term><description>perhaps done, retry</description></item>
+/// <item><term>connection broken, timeout, cancelled, a transient database error</term><description>perhaps done, retry</description></item>
 /// <item><term>an unreadable response, a bug in the calling code</term><description>perhaps done, no retry</description></item>
 /// <item><term>an SDK's exception</term><description>retry by the status it carries, else by what it wraps; perhaps done, whatever it says</description></item>
 /// <item><term>several at once</term><description>not done only if none was, retry only if each is retryable</description></item>
@@ -80,6 +81,18 @@ internal static class CallErrors
                 retryAfter
             ),
             IOException => new(false, true, ReasonCode.Degraded, "The connection broke."),
+            DbException database when DatabaseErrors.IsTransient(database) => new(
+                false,
+                true,
+                ReasonCode.Degraded,
+                DatabaseErrors.Describe(database)
+            ),
+            DbException { InnerException: null, SqlState: not null } database => new(
+                false,
+                false,
+                ReasonCode.NonRetryable,
+                DatabaseErrors.Describe(database)
+            ),
             JsonException => new(false, false, ReasonCode.ContractInvalid, "The answer could not be read."),
             _ when status is { } seen => Status(seen, retryAfter, isKeyed, ProviderErrors.CodeOf(error)) with
             {

@@ -27,7 +27,13 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
         return FlushAfterAsync(
             session.ScheduleAsync(
                 new Request(RequestKind.Checkpoint, name),
-                added => added with { Texts = TextOf(scope, added), HasOpenCalls = HasOpenCalls(scope, added) },
+                added =>
+                    added with
+                    {
+                        Texts = TextOf(scope, added),
+                        Events = EventsOf(scope, added),
+                        HasOpenCalls = HasOpenCalls(scope, added),
+                    },
                 async call =>
                 {
                     if (HasChanged(call, record) || call.Recorded is null)
@@ -39,8 +45,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                     {
                         if (call.IsKnown)
                         {
-                            // The recorded request has this text already.
+                            // The recorded request has this text and these events already.
                             TextOf(scope, call.Request);
+                            EventsOf(scope, call.Request);
                         }
 
                         used.TryAdd((scope, name), null);
@@ -74,9 +81,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
             );
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
-                foreach (
-                    var (textName, text) in flow.Scope.Replay.Skip(read, checkpoint).SelectMany(skipped => skipped.Request.Texts ?? [])
-                )
+                var skipped = flow.Scope.Replay.Skip(read, checkpoint);
+                flow.Scope.Events.Add(read.Number, skipped.SelectMany(one => one.Request.Events ?? []), isSaved: true);
+                foreach (var (textName, text) in skipped.SelectMany(one => one.Request.Texts ?? []))
                 {
                     scheduler.Publish(text, textName, isFromCheckpoint: true);
                 }
@@ -144,6 +151,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
 
     private Dictionary<string, string>? TextOf(ScopeScheduler scope, Request checkpoint) =>
         scope.Text.TakeForCheckpoint(SkippedBy(scope, checkpoint));
+
+    private Contracts.V1.StepEvent[]? EventsOf(ScopeScheduler scope, Request checkpoint) =>
+        scope.Events.TakeForCheckpoint(SkippedBy(scope, checkpoint));
 
     /// <summary>Returns whether a request belongs to the flow that has read the checkpoint. If an async helper has read it, every request counts.</summary>
     private Predicate<int> SkippedBy(ScopeScheduler scope, Request checkpoint)

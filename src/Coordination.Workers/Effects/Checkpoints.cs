@@ -56,7 +56,7 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, Ch
             throw new ArgumentException($"The name of a recorded value must be 1 to {MostName} characters.", nameof(name));
         }
 
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);
+        var json = WholeJson.BytesOf(value);
         if (json.Length > MostBytes)
         {
             throw new ArgumentException(
@@ -79,7 +79,7 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, Ch
 
     public T Find<T>(string name, T otherwise) =>
         (history is null ? values.GetValueOrDefault(name) : history.Find(name)) is { } json
-            ? JsonSerializer.Deserialize<T>(json, AgentJson.Options)!
+            ? AgentJson.Read<T>(JsonElement.Parse(json), AgentJson.Reading)!
             : otherwise;
 
     public static bool IsCheckpoint(JournalRecord record) =>

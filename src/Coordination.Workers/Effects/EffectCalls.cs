@@ -12,7 +12,8 @@ internal sealed class EffectCalls(
     EffectLedger ledger,
     ModelKeys models,
     StepFailures failures,
-    Suspension suspension
+    Suspension suspension,
+    CallResults results
 )
 {
     /// <summary>The maximum size of a tool's arguments that the journal stores, in bytes.</summary>
@@ -154,6 +155,11 @@ internal sealed class EffectCalls(
             Route = intent.Model?.Route.Index,
             OnRateLimit = intent.Model is not null && planned.Permit is { } permit ? permit.Refused : null,
             IsRepeatable = intent.Tool.Class is EffectClass.Pure or EffectClass.Idempotent or EffectClass.Keyed,
+            Resends = intent.Tool.Class is EffectClass.Probed or EffectClass.Irreversible
+                ? new ResentRequests(request =>
+                    settings.Logger.RequestResent(intent.Tool.Id, request.Method.Method, request.RequestUri?.Host)
+                )
+                : null,
         };
         var returned = false;
         try
@@ -174,6 +180,7 @@ internal sealed class EffectCalls(
             }
 
             await outcomes.SucceededAsync(planned, scope, result, notes, started);
+            results.Returned(intent, planned.Outcome!, result);
             return ledger.Find(intent.Key) is { Status: EffectStatus.Succeeded } made ? made : null;
         }
         catch (Exception error) when (error is not FailpointException && ledger.Find(intent.Key)?.Status == EffectStatus.Open)
@@ -191,9 +198,22 @@ internal sealed class EffectCalls(
             }
 
             await outcomes.FailedAsync(planned, error, scope, started, cancellationToken);
-            return null;
+            return NeedsNewScope(intent, error) && ledger.Find(intent.Key) is { RetryAt: { } at, Detail: var detail }
+                ? throw new SuspendSignal(new Wait.Backoff(at, detail ?? "A database call failed."))
+                : null;
         }
     }
+
+    /// <summary>
+    /// An injected <c>DbContext</c> still tracks the entities of the failed call, and they would collide with those of a retry in place. A resumed step has
+    /// new services. A suspension would leave an enclosing irreversible call in doubt.
+    /// </summary>
+    private bool NeedsNewScope(EffectIntent intent, Exception error) =>
+        settings.HasSlot
+        && intent.IsKept
+        && error is not CallFailedException
+        && DatabaseErrors.In(error) is not null
+        && EffectScope.Current is not { MustFinish: true };
 
     private JournalRecord Intention(EffectIntent intent) =>
         journal.Record(JournalKind.Intent, intent) with

@@ -79,7 +79,7 @@ internal sealed record EffectIntent
             throw new ArgumentException($"Effect tool '{tool.Name}' only reads: it needs no decision.", nameof(decision));
         }
 
-        var json = args is JsonElement element ? element : JsonSerializer.SerializeToElement(args, AgentJson.Options);
+        var json = args is JsonElement element ? element : WholeJson.Identifying(args);
         var scope = tool.Scope.Select(path => Member(tool, json, path)).ToArray();
         var forms = CanonicalForms.Of(json);
         var canonical = IdentityIn(0);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
@@ -18,6 +17,7 @@ internal sealed partial class EffectSession
     private readonly EffectDoubts doubts;
     private readonly CallsInFlight underWay = new();
     private readonly ReplayGuard replay;
+    private readonly CallResults results;
 
     public EffectSession(SessionSettings settings, IEffectJournal records)
     {
@@ -34,7 +34,8 @@ internal sealed partial class EffectSession
         {
             IsOffline = settings.Offline is not null,
         };
-        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension);
+        results = new CallResults(settings, journal);
+        calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results);
         doubts = new EffectDoubts(settings, journal, ledger, Suspension);
         replay = new ReplayGuard(settings, journal, ledger, Failures, Suspension);
     }
@@ -109,13 +110,19 @@ internal sealed partial class EffectSession
     public SuspendSignal ReplayAfterFailure(string key) =>
         new(new Wait.Backoff(Find(key)?.RetryAt ?? journal.Now, Find(key)?.Detail ?? "A streamed call failed."));
 
-    public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null) =>
-        ledger.AsRecorded(
-            EffectIntent.Of(tool.Under(settings.Command), args, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
-            {
-                RequestHash = ArgumentHash.Of(args),
-            }
-        );
+    public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null)
+    {
+        var intent = IntentOf(args);
+        return Legacy?.Arguments.Recorded(intent, args, json => IntentOf(json)) ?? intent;
+
+        EffectIntent IntentOf(object? value) =>
+            ledger.AsRecorded(
+                EffectIntent.Of(tool.Under(settings.Command), value, settings.Tenant, settings.Command.RunId, StepOfKeys, decision) with
+                {
+                    RequestHash = ArgumentHash.Of(value),
+                }
+            );
+    }
 
     /// <summary>Performs an effect, or replays its recorded result.</summary>
     public Task<T> PerformAsync<T>(
@@ -173,7 +180,8 @@ internal sealed partial class EffectSession
             Legacy?.Fallbacks.ThrowIfTaken(intent, Failures);
             var state = await underWay.JoinAsync(intent, Execute);
             replay.Received(state);
-            return await ResultOfAsync<T>(intent, state);
+            Scheduler.TakeEventsOf(intent.Key);
+            return await results.OfAsync<T>(intent, state);
         }
         catch (EffectFailure failure) when (StepBackoff.BackoffIn(failure) is not null)
         {
@@ -271,26 +279,6 @@ internal sealed partial class EffectSession
                     break;
             }
         }
-    }
-
-    private async Task<T> ResultOfAsync<T>(EffectIntent intent, EffectState state)
-    {
-        var result = state.Elsewhere is { } reference ? await journal.ReadAsync(reference) : state.Result;
-        if (result is null)
-        {
-            return typeof(T) == typeof(NoResult)
-                ? default!
-                : throw new PermanentFailure(
-                    $"{intent.Tool.Id} was done, but {state.Detail ?? "its result was not kept"}. Return what is small and can be written as JSON, for example a reference.",
-                    ReasonCode.ContractInvalid
-                );
-        }
-
-        var json = JsonSerializer.Deserialize<JsonElement>(result);
-        return typeof(T) == typeof(JsonElement) ? (T)(object)json
-            : json.ValueKind == JsonValueKind.Null ? default!
-            : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Tolerant, out var value, out var problem) ? value!
-            : throw problem!;
     }
 
     private async Task<EffectFailure> ConflictAsync(EffectIntent intent, EffectState known)

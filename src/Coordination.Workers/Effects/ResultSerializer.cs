@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Coordination.Workers;
 
 /// <summary>Serializes an effect's result for the journal.</summary>
@@ -11,11 +9,12 @@ internal static class ResultSerializer
         try
         {
             record = notes?.Note(result, record) ?? record;
-            var bytes = JsonSerializer.SerializeToUtf8Bytes(result, AgentJson.Options);
+            var bytes = WholeJson.BytesOf(result);
             return bytes.Length <= BodyLimits.Most
                 ? record with
                 {
                     Result = bytes,
+                    Detail = ResultLoss.Of(result, bytes)?.Detail ?? record.Detail,
                 }
                 : record with
                 {

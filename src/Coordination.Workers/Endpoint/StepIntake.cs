@@ -38,6 +38,7 @@ internal sealed class StepIntake(
         CancellationToken cancellationToken
     )
     {
+        agent = agent.VersionFor(step);
         var needs = WorkerNeeds.Of(step, agent);
         if (agent.Options.Inline && needs is null)
         {

@@ -40,7 +40,7 @@ internal static class AgentInvocation
         // A step that caught a failure and did not declare what its result lacks has not succeeded.
         if (effects?.Failures.Concealed is not { } failure)
         {
-            return reply.With(context.SharedRecords.Changes);
+            return reply.With(context.SharedRecords.Changes).With(context.Events);
         }
 
         effects.RetryAfter(failure);
@@ -72,7 +72,7 @@ internal static class AgentInvocation
     )
     {
         var output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, command.Input, context, stop));
-        var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten);
+        var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten, agent.ReportedContract);
         // The host's limits are checked here: if the host refused the reply, the run would wait for it in vain.
         return BodyLimits.Check(reply.Message) is [var problem, ..]
             ? throw new PermanentFailure($"The agent's result is not valid: {problem.Message}", ReasonCode.ContractInvalid)

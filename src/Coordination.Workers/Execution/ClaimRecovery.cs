@@ -201,7 +201,7 @@ internal sealed class ClaimRecovery(
                 started++;
                 // From here on the attempt releases the slot and, if it is a suspect, the suspects' lock.
                 entered &= !claim.Alone;
-                runner.Start(agent, claim);
+                runner.Start(which == Waiting.Incompatible ? agent : agent.VersionFor(claim.Command), claim);
             }
         }
     }

@@ -11,6 +11,10 @@ internal sealed class StepContext(Func<int?, string?, CancellationToken, Task>? 
     /// <summary>Takes published text; null drops it.</summary>
     public AttemptFeed? Feed { get; init; }
 
+    public IServiceProvider? Services { get; set; }
+
+    private protected override IServiceProvider? ServicesIfAny => Services;
+
     private protected override void Append(string text, string name) => Feed?.Publish(text, name);
 
     private protected override Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)

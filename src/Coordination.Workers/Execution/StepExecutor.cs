@@ -70,6 +70,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             FencingToken = command.FencingToken,
             DrawToken = drawToken,
             Feed = feed,
+            MayEmit = step is not null,
             SharedRecords = new StepRecords(command.Records),
             ValidatesNestedInput = agent.Options.ValidateNestedInput,
             Answers = step?.Answers ?? ExecuteCommand.NoAnswers,
@@ -87,6 +88,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             }
 
             await using var scope = scopes.CreateAsyncScope();
+            context.Services = scope.ServiceProvider;
             return new AttemptOutcome.Reply(await AgentInvocation.RunAsync(agent, command, context, effects, scope.ServiceProvider, stop));
         }
         catch (Exception signal) when (Suspended(command, signal, cause()) is { } suspended)
@@ -114,7 +116,9 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             FailureClassifier.Classify(error, agent.Options) with
             {
                 Unread =
-                    step is not null && BodyContract.Planned(step.Contract) is null && error is PermanentFailure { IsUnread: true }
+                    command is not VoteCommand
+                    && BodyContract.Planned(command.Contract) is null
+                    && error is PermanentFailure { IsUnread: true }
                         ? agent.Contract
                         : null,
             };

@@ -47,6 +47,13 @@ internal sealed record StepReply(object Message, string Outcome)
             _ => this,
         };
 
+    /// <exception cref="PermanentFailure">The events exceed their limits, which only their sum over parallel calls can do unnoticed.</exception>
+    public StepReply With(IReadOnlyList<StepEvent> events) =>
+        events.Count == 0 || Message is not StepCompleted done ? this
+        : EventRules.Fault(events) is { } fault
+            ? throw new PermanentFailure($"The agent's result is not valid: {fault}.", Contracts.ReasonCode.ContractInvalid)
+        : this with { Message = done with { Events = events } };
+
     /// <summary>Adds the time that the worker spent on the attempt. A vote reveals nothing about its voter, so it stays unchanged.</summary>
     public StepReply After(TimeSpan worked)
     {
@@ -65,7 +72,8 @@ internal sealed record StepReply(object Message, string Outcome)
         ExecuteCommand command,
         JsonElement output,
         IReadOnlyList<string>? missing = null,
-        IReadOnlyList<string>? forgotten = null
+        IReadOnlyList<string>? forgotten = null,
+        string? contract = null
     ) =>
         new(
             new StepCompleted
@@ -74,6 +82,7 @@ internal sealed record StepReply(object Message, string Outcome)
                 StepId = command.StepId,
                 Attempt = command.Attempt,
                 Output = output,
+                Contract = contract,
                 Missing = missing is { Count: > 0 } ? missing : null,
                 Forgotten = forgotten is { Count: > 0 } ? forgotten : null,
             },

@@ -15,14 +15,15 @@ internal sealed class WorkerHealth(
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var data = agents.ToDictionary(
+        var types = agents.DistinctBy(agent => agent.Type).ToList();
+        var data = types.ToDictionary(
             agent => agent.Type,
             object (agent) =>
                 $"{agent.Slots.Occupied} of {agent.Slots.Count} slots taken"
                 + (agent.Slots.Hanging > 0 ? $", {agent.Slots.Hanging} by attempts that ignore cancellation" : ""),
             StringComparer.Ordinal
         );
-        var hanging = agents.Where(agent => agent.Slots.Hanging > 0).ToList();
+        var hanging = types.Where(agent => agent.Slots.Hanging > 0).ToList();
         var result = keeper.Failing switch
         {
             null when hanging.Find(agent => agent.Slots.Hanging >= agent.Slots.Count) is { } full => HealthCheckResult.Unhealthy(

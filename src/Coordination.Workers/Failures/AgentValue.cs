@@ -7,12 +7,12 @@ namespace Coordination.Workers;
 /// <summary>How a value is read and how deeply it is validated.</summary>
 internal sealed record ReadRules(JsonSerializerOptions Json, bool ValidatesGraph)
 {
-    public static readonly ReadRules Strict = new(AgentJson.Options, ValidatesGraph: false);
-    public static readonly ReadRules WholeGraph = new(AgentJson.Options, ValidatesGraph: true);
+    public static readonly ReadRules Strict = new(AgentJson.Reading, ValidatesGraph: false);
+    public static readonly ReadRules WholeGraph = new(AgentJson.Reading, ValidatesGraph: true);
 
     /// <summary>For another agent's output, to which its team may add members.</summary>
     public static readonly ReadRules Tolerant = new(
-        new(AgentJson.Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip },
+        new(AgentJson.Reading) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip },
         ValidatesGraph: false
     );
 
@@ -39,7 +39,7 @@ internal static class AgentValue
         IReadOnlyList<string> faults;
         try
         {
-            value = json.Deserialize<T>(rules.Json);
+            value = AgentJson.Read<T>(json, rules.Json);
             faults =
                 value is null ? [$"{root}: null is not a {typeof(T).Name}."]
                 : rules.ValidatesGraph ? ObjectGraph.Faults(value, root)
@@ -68,7 +68,7 @@ internal static class AgentValue
     /// <summary>The step's output; fails when it is larger than <see cref="BodyLimits.Most"/>.</summary>
     public static JsonElement Write<T>(T value)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);
+        var bytes = WholeJson.BytesOf(value);
         if (bytes.Length > BodyLimits.Most)
         {
             throw new PermanentFailure(

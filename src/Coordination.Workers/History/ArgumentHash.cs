@@ -17,6 +17,11 @@ internal static class ArgumentHash
     public static string Of(object? value)
     {
         var json = WithoutNulls(JsonSerializer.SerializeToElement(value, WithoutDefaults));
+        if (OmittedMembers.Of(value, typeof(object), withUnreadable: true).Count > 0)
+        {
+            json = WithoutNulls(WholeJson.Identifying(value));
+        }
+
         return CanonicalForms.Hashes(JsonSerializer.SerializeToElement(json, WithoutDefaults))[0][..32];
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
@@ -8,6 +9,7 @@ namespace Coordination.Workers;
 [JsonDerivedType(typeof(Completion), "completion")]
 [JsonDerivedType(typeof(Amendment), "amendment")]
 [JsonDerivedType(typeof(CallText), "text")]
+[JsonDerivedType(typeof(CallEvents), "events")]
 internal abstract record HistoryEntry;
 
 /// <summary>The agent has called its context.</summary>
@@ -48,6 +50,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     /// <summary>For a checkpoint, the text that its flow has published since the previous one.</summary>
     public Dictionary<string, string>? Texts { get; init; }
+
+    /// <summary>For a checkpoint, the events that its flow has emitted since the previous one.</summary>
+    public StepEvent[]? Events { get; init; }
 
     /// <summary>For a checkpoint, whether a call of its flow had not ended. Skipping to such a checkpoint would lose that call's result.</summary>
     public bool HasOpenCalls { get; init; }
@@ -160,3 +165,6 @@ internal enum AmendmentKind
 
 /// <summary>The text that one try of a call has published, by name.</summary>
 internal sealed record CallText(string Key, Dictionary<string, string> Texts) : HistoryEntry;
+
+/// <summary>The events of the last try of a call that has returned.</summary>
+internal sealed record CallEvents(string Key, StepEvent[] Events) : HistoryEntry;

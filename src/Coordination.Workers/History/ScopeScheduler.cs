@@ -40,6 +40,7 @@ internal sealed partial class ScopeScheduler
     public ScopeReplay Replay { get; }
     public ScopeThreads Threads { get; }
     public ScopeText Text { get; } = new();
+    public ScopeEvents Events { get; } = new();
     public IReadOnlyCollection<PendingCall> Open => open;
 
     /// <summary>Ends the scope's live calls: the attempt's token, or that of an enclosing call that cannot be suspended.</summary>

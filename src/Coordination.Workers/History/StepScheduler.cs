@@ -1,3 +1,5 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Workers;
 
 /// <summary>One execution of a step (decision 32). It holds the history, and passes each call to the scheduler of the caller's scope.</summary>
@@ -9,6 +11,9 @@ internal sealed class StepScheduler
     /// <summary>The text that calls published in earlier executions, by key, until this one reaches the call.</summary>
     private readonly Dictionary<string, List<CallText>> earlierText = new(StringComparer.Ordinal);
 
+    /// <summary>The events of calls by key, until their callers take them over.</summary>
+    private readonly Dictionary<string, StepEvent[]> callEvents = new(StringComparer.Ordinal);
+
     public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
     {
         (Settings, startedAt) = (settings, settings.Time.GetTimestamp());
@@ -18,6 +23,10 @@ internal sealed class StepScheduler
             if (entry is CallText text)
             {
                 earlierText.GetOrAdd(text.Key).Add(text);
+            }
+            else if (entry is CallEvents call)
+            {
+                callEvents[call.Key] = call.Events;
             }
         }
 
@@ -130,7 +139,16 @@ internal sealed class StepScheduler
 
         try
         {
-            return await scope.RunAsync(body);
+            var result = await scope.RunAsync(body);
+            lock (Gate)
+            {
+                if (scope.Events.All is var events && (events.Length > 0 || callEvents.ContainsKey(effect.Key)))
+                {
+                    Append(new CallEvents(effect.Key, callEvents[effect.Key] = events));
+                }
+            }
+
+            return result;
         }
         finally
         {
@@ -168,6 +186,25 @@ internal sealed class StepScheduler
             {
                 Publish(text, name);
             }
+        }
+    }
+
+    public void Emit(StepEvent emitted)
+    {
+        var flow = Current;
+        lock (Gate)
+        {
+            flow.Scope.Events.Add(flow.After, [emitted]);
+        }
+    }
+
+    /// <summary>Passes the events of a call that has succeeded, in this execution or an earlier one, to the scope that requested it.</summary>
+    public void TakeEventsOf(string key)
+    {
+        var flow = Current;
+        lock (Gate)
+        {
+            flow.Scope.Events.Add(flow.After, callEvents.Remove(key, out var events) ? events : []);
         }
     }
 

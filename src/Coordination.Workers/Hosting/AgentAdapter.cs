@@ -70,14 +70,9 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         CancellationToken cancellationToken
     )
     {
-        var rules = context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict;
-        if (!AgentValue.TryRead<TInput>(input, "input", rules, out var typed, out var problem))
-        {
-            throw new PermanentFailure(problem!.Message, problem.ReasonCode) { IsUnread = true };
-        }
-
-        var agent = services.GetRequiredService<TAgent>();
-        return AgentValue.Write(await agent.ExecuteAsync(typed!, context, cancellationToken));
+        var typed = ReadInput(input, context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict);
+        var agent = Resolve(services);
+        return AgentValue.Write(await agent.ExecuteAsync(typed, context, cancellationToken));
     }
 
     public override async Task CompensateAsync(
@@ -96,16 +91,36 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
             );
         }
 
-        var typedInput = Read<TInput>(input, "input");
+        var typedInput = ReadInput(input, ReadRules.Strict);
         // The agent itself may have returned null.
         var typedOutput =
-            output.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined && default(TOutput) is null
-                ? default!
-                : Read<TOutput>(output, "output");
-        var agent = (ICompensatingAgent<TInput, TOutput>)services.GetRequiredService<TAgent>();
+            output.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined && default(TOutput) is null ? default!
+            : AgentValue.TryRead<TOutput>(output, "output", ReadRules.Tolerant, out var value, out var problem) ? value!
+            : throw problem!;
+        var agent = (ICompensatingAgent<TInput, TOutput>)Resolve(services);
         await agent.CompensateAsync(typedInput, typedOutput, context, cancellationToken);
     }
 
-    private static T Read<T>(JsonElement json, string root) =>
-        AgentValue.TryRead<T>(json, root, out var value, out var problem) ? value! : throw problem!;
+    /// <summary>A caller with a newer type writes its unset members as null, which this agent need not know.</summary>
+    private static TInput ReadInput(JsonElement json, ReadRules rules) =>
+        AgentValue.TryRead<TInput>(json, "input", rules, out var value, out var problem)
+        || AgentValue.TryRead(UnknownMembers.WithoutNulls(json, typeof(TInput)), "input", rules, out value, out problem)
+            ? value!
+            : throw new PermanentFailure(problem!.Message, problem.ReasonCode) { IsUnread = true };
+
+    private static TAgent Resolve(IServiceProvider services)
+    {
+        try
+        {
+            return services.GetRequiredService<TAgent>();
+        }
+        catch (InvalidOperationException error) when (error.Message.StartsWith("Unable to resolve service", StringComparison.Ordinal))
+        {
+            // The container's message names only types, so it may travel to the run.
+            throw new PermanentFailure(
+                $"Register the agent's dependency in the worker's services. {error.Message}",
+                ReasonCode.NonRetryable
+            );
+        }
+    }
 }

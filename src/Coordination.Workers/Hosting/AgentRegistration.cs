@@ -1,9 +1,10 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers;
 
-/// <summary>An agent type this process hosts.</summary>
+/// <summary>One version of an agent type that this process hosts. The versions of a type share its queue and its slots.</summary>
 internal sealed partial class AgentRegistration : IClaimTaker
 {
     public IEnumerable<string> Contracts => BodyContract.SpokenBy(Contract);
@@ -89,6 +90,8 @@ internal sealed partial class AgentRegistration : IClaimTaker
         Class = agent;
         Adapter = adapter ?? AgentAdapter.For(agent);
         Slots = new Slots(options.Concurrency);
+        Versions = [this];
+        ReportedContract = BodyContract.IsId(Contract) ? Contract : null;
     }
 
     private const int MostName = 200;
@@ -108,11 +111,58 @@ internal sealed partial class AgentRegistration : IClaimTaker
 
     public Type Class { get; }
 
+    /// <summary>Tells whether the container calls the class's constructor, as opposed to a factory of the application.</summary>
+    public Func<bool> UsesConstructor { get; set; } = () => false;
+
     public AgentAdapter Adapter { get; }
 
     public bool Votes => Class.IsAssignableTo(typeof(IVoter));
 
-    public Slots Slots { get; }
+    public Slots Slots { get; private set; }
+
+    /// <summary>The contract as a reply names it; null if it is no contract id, which a host would refuse.</summary>
+    public string? ReportedContract { get; }
+
+    /// <summary>All versions of the agent type in this process, the lowest first.</summary>
+    public IReadOnlyList<AgentRegistration> Versions { get; private set; }
+
+    private int Major =>
+        int.TryParse(Contract.AsSpan(Contract.LastIndexOf('v') + 1), CultureInfo.InvariantCulture, out var major) ? major : 0;
+
+    /// <summary>Adds a version of the same agent type.</summary>
+    /// <exception cref="ArgumentException">Its contract is taken, or its options of the shared queue differ.</exception>
+    public void Add(AgentRegistration agent)
+    {
+        if (Versions.Any(version => version.Contract == agent.Contract))
+        {
+            throw new ArgumentException(
+                $"Agent type '{Type}' is already registered; give {agent.Class.Name} another name or, for a new version, another AgentOptions.Contract.",
+                nameof(agent)
+            );
+        }
+
+        if (
+            (Options.Concurrency, Options.PrefetchCount, Options.Inline)
+            != (agent.Options.Concurrency, agent.Options.PrefetchCount, agent.Options.Inline)
+        )
+        {
+            throw new ArgumentException(
+                $"{Contract} and {agent.Contract} share the queue and the slots of agent type '{Type}'. Give both the same Concurrency, PrefetchCount and Inline.",
+                nameof(agent)
+            );
+        }
+
+        List<AgentRegistration> all = [.. Versions.Append(agent).OrderBy(version => version.Major)];
+        all.ForEach(version => (version.Versions, version.Slots) = (all, Slots));
+    }
+
+    /// <summary>Returns the version that the command names, or else the lowest that can execute it.</summary>
+    public AgentRegistration VersionFor(StepCommand command) =>
+        Versions.Count == 1
+            ? this
+            : Versions.FirstOrDefault(version => version.Contract == command.Contract)
+                ?? Versions.FirstOrDefault(version => command is VoteCommand ? version.Votes : WorkerNeeds.Of(command, version) is null)
+                ?? this;
 
     [GeneratedRegex("^[a-z0-9-]{1,64}$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Name();

@@ -262,6 +262,28 @@ internal static partial class WorkerLog
     public static partial void ReplayDiverged(this ILogger logger, string difference);
 
     [LoggerMessage(
+        3260,
+        LogLevel.Error,
+        "Effect {Tool} must happen at most once, but its call has sent a {Method} request to {Host} again after an unknown outcome. "
+            + "A retry handler, such as AddStandardResilienceHandler, or an SDK repeats it. Add EffectHttpHandler to that HttpClient as its last handler"
+    )]
+    public static partial void RequestResent(this ILogger logger, string tool, string method, string? host);
+
+    [LoggerMessage(
+        3261,
+        LogLevel.Error,
+        "Agent {AgentType} cannot be created, because its dependency {Dependency} is not registered. Its steps will fail"
+    )]
+    public static partial void DependencyMissing(this ILogger logger, string agentType, string? dependency);
+
+    [LoggerMessage(
+        3262,
+        LogLevel.Warning,
+        "This embedded program has agents and hosts no runs, so they get no steps. Call AddRuns() in AddCoordination"
+    )]
+    public static partial void RunsNotHosted(this ILogger logger);
+
+    [LoggerMessage(
         3248,
         LogLevel.Warning,
         "Step {StepId} of run {RunId} skipped message {MessageId} named {Name}: its payload does not fit {Type}"

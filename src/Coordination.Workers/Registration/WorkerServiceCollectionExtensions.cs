@@ -14,8 +14,8 @@ public static class WorkerServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The program's services.</param>
     /// <param name="agentType">1 to 64 of <c>a-z 0-9 -</c>; names the queue <c>agent-&lt;type&gt;</c>.</param>
-    /// <param name="configure">Changes the defaults.</param>
-    /// <exception cref="ArgumentException">The name, the class or an option is not valid, or the type was added before.</exception>
+    /// <param name="configure">Changes the defaults. A second class may serve the same agent type under another <see cref="AgentOptions.Contract"/>.</param>
+    /// <exception cref="ArgumentException">The name, the class or an option is not valid, or the type was added before with this contract.</exception>
     public static IServiceCollection AddAgent<TAgent>(
         this IServiceCollection services,
         string agentType,
@@ -107,18 +107,22 @@ public static class WorkerServiceCollectionExtensions
     private static IServiceCollection Add<T>(this IServiceCollection services, AgentRegistration agent)
         where T : class
     {
-        if (services.Any(service => service.ImplementationInstance is AgentRegistration known && known.Type == agent.Type))
-        {
-            throw new ArgumentException(
-                $"Agent type '{agent.Type}' is already registered; give {typeof(T).Name} another name.",
-                nameof(agent)
-            );
-        }
-
+        var other = services
+            .Select(service => service.ImplementationInstance)
+            .OfType<AgentRegistration>()
+            .FirstOrDefault(known => known.Type == agent.Type);
+        other?.Add(agent);
         services.AddWorkers();
         services.TryAddScoped<T>();
+        agent.UsesConstructor = () =>
+            services.LastOrDefault(service => service.ServiceType == typeof(T) && !service.IsKeyedService)?.ImplementationType == typeof(T);
         services.AddSingleton(agent);
-        services.AddSingleton<IEndpointContribution>(provider => ActivatorUtilities.CreateInstance<AgentEndpoint>(provider, agent));
+        services.AddSingleton(new LocalContract(agent.Type, agent.Contract, () => agent.Adapter.Schemas));
+        if (other is null)
+        {
+            services.AddSingleton<IEndpointContribution>(provider => ActivatorUtilities.CreateInstance<AgentEndpoint>(provider, agent));
+        }
+
         return services;
     }
 
@@ -188,6 +192,7 @@ public static class WorkerServiceCollectionExtensions
         services.AddHostedService(provider => provider.GetRequiredService<EffectRetention>());
         services.AddHostedService(provider => provider.GetRequiredService<Announcer>());
         services.AddHostedService<WorkerShutdown>();
-        services.AddHealthChecks().AddCheck<WorkerHealth>("agents", tags: ["ready"]);
+        services.AddHostedService<SetupCheck>();
+        services.AddOwnHealthCheck<WorkerHealth>("agents");
     }
 }

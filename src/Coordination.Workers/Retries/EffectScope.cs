@@ -41,6 +41,9 @@ internal sealed class EffectScope
     /// <summary>Hears of every HTTP 429 inside the call, with its <c>Retry-After</c>.</summary>
     public Action<TimeSpan?>? OnRateLimit { get; init; }
 
+    /// <summary>Null if the call may be repeated.</summary>
+    public ResentRequests? Resends { get; init; }
+
     /// <summary>Whether a request of the call has got a successful HTTP status.</summary>
     public bool WasAnswered { get; set; }
 

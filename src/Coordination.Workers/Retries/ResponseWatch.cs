@@ -11,6 +11,7 @@ namespace Coordination.Workers;
 internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
     private const string Source = "HttpHandlerDiagnosticListener";
+    private const string Sending = "System.Net.Http.Request";
     private const string Answered = "System.Net.Http.Response";
     private static readonly Lazy<IDisposable> Watch = new(() => DiagnosticListener.AllListeners.Subscribe(new ResponseWatch()));
     private PropertyInfo? response;
@@ -24,15 +25,30 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     {
         if (value.Name == Source)
         {
-            value.Subscribe(this, (name, _, _) => name == Answered);
+            value.Subscribe(this, (name, _, _) => name == Answered || (name == Sending && EffectScope.Current?.Resends is not null));
         }
     }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
+        if (value.Key == Sending)
+        {
+            if (value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value) is HttpRequestMessage sent)
+            {
+                EffectScope.Current?.Resends?.Sending(sent);
+            }
+
+            return;
+        }
+
         response ??= value.Value?.GetType().GetProperty("Response");
         var answer = response?.GetValue(value.Value) as HttpResponseMessage;
         EffectScope.Current?.Sent(answer?.RequestMessage?.Method);
+        if (answer?.RequestMessage is { } request)
+        {
+            EffectScope.Current?.Resends?.Answered(request, answer.StatusCode);
+        }
+
         switch (answer)
         {
             case { IsSuccessStatusCode: true }:

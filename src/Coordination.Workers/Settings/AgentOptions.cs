@@ -29,7 +29,7 @@ public sealed class AgentOptions
     /// </summary>
     public string? Definition { get; set; }
 
-    /// <summary>Older definitions whose unfinished steps this one can complete.</summary>
+    /// <summary>Older definitions whose unfinished steps this one can complete, and older contracts whose steps it can compensate.</summary>
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -17,7 +16,7 @@ public sealed partial class TestAgentContext
         SharedRecords.Declare(
             name,
             Records.TryGetValue(name, out var value)
-                ? new RecordValue { Version = 1, Value = JsonSerializer.SerializeToElement(value, AgentJson.Options) }
+                ? new RecordValue { Version = 1, Value = WholeJson.Of(value) }
                 : new RecordValue { Version = 0 }
         );
         return SharedRecords;

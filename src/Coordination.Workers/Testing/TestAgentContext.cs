@@ -46,12 +46,7 @@ public sealed partial class TestAgentContext : AgentContext
 
     /// <summary>A context for the next attempt, in which a person has answered one more question.</summary>
     public Task<TestAgentContext> NextAttemptAsync(string questionId, object answer) =>
-        NextAttemptAsync(
-            new Dictionary<string, JsonElement>(Answers, StringComparer.Ordinal)
-            {
-                [questionId] = JsonSerializer.SerializeToElement(answer, AgentJson.Options),
-            }
-        );
+        NextAttemptAsync(new Dictionary<string, JsonElement>(Answers, StringComparer.Ordinal) { [questionId] = WholeJson.Of(answer) });
 
     /// <summary>Whether a question, a child run or a stop has suspended the attempt. A worker then ignores whatever the agent returns or throws.</summary>
     public bool IsSuspended => Suspension.Signal is not null;
@@ -82,6 +77,7 @@ public sealed partial class TestAgentContext : AgentContext
             Tenant = Tenant,
             Deadline = Deadline,
             Logger = Logger,
+            Services = Services,
             Answers = answers,
             Decision = Decision,
             MayCall = MayCall,
@@ -102,13 +98,7 @@ public sealed partial class TestAgentContext : AgentContext
 
     /// <summary>A context in which a question is answered already.</summary>
     public static TestAgentContext WithAnswer(string questionId, object answer) =>
-        new()
-        {
-            Answers = new Dictionary<string, JsonElement>(StringComparer.Ordinal)
-            {
-                [questionId] = JsonSerializer.SerializeToElement(answer, AgentJson.Options),
-            },
-        };
+        new() { Answers = new Dictionary<string, JsonElement>(StringComparer.Ordinal) { [questionId] = WholeJson.Of(answer) } };
 
     /// <summary>The results of the agent's child runs, by name. A child run without an entry does not end, so it suspends the attempt.</summary>
     public IDictionary<string, RunInfo> Runs { get; } = new Dictionary<string, RunInfo>(StringComparer.Ordinal);
@@ -119,10 +109,7 @@ public sealed partial class TestAgentContext : AgentContext
         {
             RunId = Guid.CreateVersion7(),
             Status = "completed",
-            Outputs = new Dictionary<string, JsonElement>(StringComparer.Ordinal)
-            {
-                [stepId] = JsonSerializer.SerializeToElement(output, AgentJson.Options),
-            },
+            Outputs = new Dictionary<string, JsonElement>(StringComparer.Ordinal) { [stepId] = WholeJson.Of(output) },
         };
 
     /// <summary>

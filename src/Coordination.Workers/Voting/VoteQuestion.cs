@@ -42,7 +42,7 @@ public sealed record VoteQuestion
         new()
         {
             Question = question,
-            Subject = subject is null ? null : JsonSerializer.SerializeToElement(subject, subject.GetType(), AgentJson.Options),
+            Subject = subject is null ? null : WholeJson.Of(subject),
             Options = [.. options.ToArray().Select(name => new BallotOption { Name = name })],
         };
 

@@ -37,6 +37,8 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
         );
     }
 
+    public IServiceProvider? Services { get; init; }
+    private protected override IServiceProvider? ServicesIfAny => Services;
     public bool HasCrashed => death.IsCancellationRequested;
     public string[] Text => string.Concat(text).Split(';', StringSplitOptions.RemoveEmptyEntries);
     DateTimeOffset IEffectJournal.Now => journal.Now;

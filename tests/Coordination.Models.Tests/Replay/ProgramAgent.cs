@@ -20,9 +20,13 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     public string RecordName { get; init; } = "count";
     public Change Change { get; init; }
 
+    /// <summary>Writes the program's result to the application's database.</summary>
+    public Func<string, Task>? Book { get; init; }
+
     public async Task<string> RunAsync(Node program, string input)
     {
         var value = await JoinAsync(() => EvalAsync(program, "p", input));
+        await (Book?.Invoke(value) ?? Task.CompletedTask);
         // Every program replays at least once as a whole.
         await context.SleepAsync(Hour);
         return await ActAsync("end", value);
@@ -40,6 +44,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 return Mix(value, world.Saw(context, path, await ObserveAsync(node, path, value)));
             case Op.Publish:
                 context.Publish($"{path}{value};");
+                context.Emit(new Note(path + value));
                 return value;
             case Op.Sleep:
                 await context.SleepAsync(node.N == 0 ? Hour : TimeSpan.FromMilliseconds(5));
@@ -295,4 +300,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
 
         public void Dispose() { }
     }
+
+    /// <summary>The domain event that accompanies each published text.</summary>
+    private sealed record Note(string Text);
 }

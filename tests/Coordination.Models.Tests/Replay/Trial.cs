@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Workers;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Models.Tests.Replay;
@@ -31,15 +33,22 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         // One execution after the first act has the changed code, whose deployment is then rolled back.
         // A checkpoint hides the change from the code after it, and a retry excuses the calls after it.
         var mayMutate = change != Change.None && !program.Has(node => node.Op is Op.KeptLoop or Op.Backoff);
+        await using var services = await Ledger.CreateAsync();
         for (var (epoch, holdsInARow) = (1, 0); holdsInARow < 3; epoch++)
         {
             epoch.ShouldBeLessThan(400, "the step never ends");
             var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
             var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;
-            using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint);
+            using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint) { Services = services };
             var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
             {
                 Change = isMutated ? change : Change.None,
+                Book = value =>
+                    execution.Transaction<Ledger>(
+                        "book",
+                        new { value },
+                        async (db, token) => await db.AddAsync(new Ledger.Booking(0, value), token)
+                    ),
             };
             var output = Task.Run(() =>
                 execution.ExecuteAsync(() => agent.RunAsync(program, agent.Change == Change.Input ? "changed" : ""))
@@ -48,6 +57,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             if (output.IsCompletedSuccessfully)
             {
                 Check(await output, execution);
+                (await services.GetRequiredService<Ledger>().Bookings.CountAsync()).ShouldBe(1);
                 return true;
             }
 
@@ -96,6 +106,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         world.Acts.Order().ShouldBe(reference.Acts.Order());
         reference.Unique.ShouldBeUnique();
         last.Text.Order().ShouldBe(reference.Text.Order());
+        last.Events.Select(one => one.Message.GetProperty("text").GetString()).Order().ShouldBe(reference.Text.Order());
         (last.SharedRecords.Changes!.TryGetValue("count", out var count) ? count.GetInt32() : 0).ShouldBe(reference.Increments);
         sent.Except(journal.Messages.Unread).Except(world.Seen.Values).ShouldBeEmpty("a message was taken and lost");
         world.ModelAnswers.Except(world.Seen.Values).Where(_ => !hasCrashed).ShouldBeEmpty("a recorded model call was repeated");

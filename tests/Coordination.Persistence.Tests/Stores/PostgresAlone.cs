@@ -95,9 +95,9 @@ public sealed class On_PostgreSQL
     public async Task A_migration_that_another_one_holds_up_for_half_an_hour_says_so_and_ends()
     {
         await using var pool = NpgsqlDataSource.Create(await PostgresStores.NewDatabaseAsync());
-        await using var other = await new PostgresDatabase(pool, TimeProvider.System).LockForMigrationAsync(Ct);
+        await using var other = await new PostgresDatabase(new StoreDataSource(pool), TimeProvider.System).LockForMigrationAsync(Ct);
 
-        var waiting = new PostgresDatabase(pool, new HastyClock(TimeSpan.FromMinutes(20))).LockForMigrationAsync(Ct);
+        var waiting = new PostgresDatabase(new StoreDataSource(pool), new HastyClock(TimeSpan.FromMinutes(20))).LockForMigrationAsync(Ct);
 
         (await Should.ThrowAsync<TimeoutException>(waiting)).Message.ShouldContain("has been under way for 30 minutes");
     }

@@ -113,6 +113,13 @@ internal sealed class RunWork
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownContracts>(provider, options.StrictSchemas));
+        services.AddSingleton(provider => new KnownSchemas(
+            provider.GetRequiredService<IUnitOfWorkFactory>(),
+            [],
+            policies: null,
+            options.StrictSchemas,
+            provider.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton(new LifeCycleCheck(node.World.Checks));
         services.AddSingleton(provider => new RunDriver(
             options.ToLimits(),
@@ -131,6 +138,7 @@ internal sealed class RunWork
             provider.GetRequiredService<StopReach>(),
             provider.GetRequiredService<KnownTeams>(),
             provider.GetRequiredService<KnownContracts>(),
+            provider.GetRequiredService<KnownSchemas>(),
             node.World.Dice.Fraction,
             provider.GetRequiredService<LifeCycleCheck>()
         ));

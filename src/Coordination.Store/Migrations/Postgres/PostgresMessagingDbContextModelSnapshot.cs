@@ -416,6 +416,14 @@ namespace Coordination.Persistence.Migrations.Postgres
                         .HasColumnType("text")
                         .HasColumnName("locks");
 
+                    b.Property<string>("Publishes")
+                        .HasColumnType("text")
+                        .HasColumnName("publishes");
+
+                    b.Property<string>("Subscribes")
+                        .HasColumnType("text")
+                        .HasColumnName("subscribes");
+
                     b.Property<string>("Tenant")
                         .IsRequired()
                         .HasColumnType("text")

@@ -393,6 +393,14 @@ namespace Coordination.Persistence.Migrations.Sqlite
                         .HasColumnType("TEXT")
                         .HasColumnName("locks");
 
+                    b.Property<string>("Publishes")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("publishes");
+
+                    b.Property<string>("Subscribes")
+                        .HasColumnType("TEXT")
+                        .HasColumnName("subscribes");
+
                     b.Property<string>("Tenant")
                         .IsRequired()
                         .HasColumnType("TEXT")

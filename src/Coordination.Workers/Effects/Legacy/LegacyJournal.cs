@@ -12,11 +12,13 @@ internal sealed class LegacyJournal
     {
         (Values, Questions, Fallbacks) = (new(journal, suspension), new(journal), new(journal));
         Receives = new ReceiveCalls(records, Values, time);
+        Arguments = new LegacyArguments(records);
         Values.Replay(records);
         Questions.Replay(records);
         Fallbacks.Replay(records);
     }
 
+    public LegacyArguments Arguments { get; }
     public LegacyValues Values { get; }
     public QuestionIds Questions { get; }
     public Fallbacks Fallbacks { get; }

@@ -1,0 +1,88 @@
+using System.Collections;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Coordination.Client;
+
+/// <summary>Reaches the members that System.Text.Json skips without an error: private setters, read-only properties and public fields.</summary>
+internal static class MemberAccess
+{
+    private const BindingFlags AnyInstance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>Returns the public fields of the type that hold data and that its contract lacks, with their JSON names.</summary>
+    public static IEnumerable<(string Name, FieldInfo Field)> OmittedFields(JsonTypeInfo contract) =>
+        from field in contract.Kind == JsonTypeInfoKind.Object ? contract.Type.GetFields(BindingFlags.Instance | BindingFlags.Public) : []
+        where field.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }
+        where !field.FieldType.IsPointer && !field.FieldType.IsAssignableTo(typeof(Delegate))
+        let name = field.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(field.Name)
+        where contract.Properties.All(property => property.Name != name)
+        select (name, field);
+
+    /// <summary>Changes a contract so that reading restores these members.</summary>
+    public static void MakeSettable(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object)
+        {
+            return;
+        }
+
+        foreach (var (name, field) in OmittedFields(contract).DistinctBy(one => one.Name).ToList())
+        {
+            var added = contract.CreateJsonPropertyInfo(field.FieldType, name);
+            (added.Get, added.Set) = (field.GetValue, field.SetValue);
+            contract.Properties.Add(added);
+        }
+
+        foreach (var property in contract.Properties)
+        {
+            if (
+                property is
+                { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false, AttributeProvider: PropertyInfo member }
+            )
+            {
+                property.Set = SetterOf(member);
+            }
+        }
+
+        // An entity often has a private constructor for its mapper, and a public one whose parameters are not its properties.
+        if (
+            contract is { CreateObject: null, Type.IsAbstract: false }
+            && !HasBoundConstructor(contract)
+            && contract.Type.GetConstructor(AnyInstance, []) is { } blank
+        )
+        {
+            contract.CreateObject = () => blank.Invoke(null);
+        }
+    }
+
+    private static bool HasBoundConstructor(JsonTypeInfo contract) =>
+        contract.ConstructorAttributeProvider is ConstructorInfo constructor
+        && constructor.GetParameters().Length == contract.Properties.Count(property => property.AssociatedParameter is not null);
+
+    /// <summary>Returns null for a computed property.</summary>
+    private static Action<object, object?>? SetterOf(PropertyInfo property)
+    {
+        if (property.SetMethod is { } setter)
+        {
+            return (target, value) => setter.Invoke(target, BindingFlags.DoNotWrapExceptions, binder: null, [value], culture: null);
+        }
+
+        // A read-only view of a collection usually has a field of its own name behind it.
+        var name = JsonNamingPolicy.CamelCase.ConvertName(property.Name);
+        var isCollection = property.PropertyType != typeof(string) && property.PropertyType.IsAssignableTo(typeof(IEnumerable));
+        var field = FieldOf($"<{property.Name}>k__BackingField") ?? (isCollection ? FieldOf($"_{name}") ?? FieldOf(name) : null);
+        return field is null ? null : Set;
+
+        FieldInfo? FieldOf(string fieldName) => property.DeclaringType!.GetField(fieldName, AnyInstance);
+
+        void Set(object target, object? value)
+        {
+            if (value is null || field.FieldType.IsInstanceOfType(value))
+            {
+                field.SetValue(target, value);
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Coordination.Client;
+
+/// <summary>Writes a user's value by the rules of <see cref="AgentJson"/>, and adds its <see cref="OmittedMembers"/>. Without any, the JSON is unchanged.</summary>
+internal static class WholeJson
+{
+    /// <summary>Returns the value with its public fields, which include the items of tuples.</summary>
+    public static JsonElement Of<T>(T value) => Of(value, typeof(T), identifies: false, []);
+
+    public static byte[] BytesOf<T>(T value)
+    {
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);
+        return OmittedMembers.Of(value, typeof(T), withUnreadable: false).Count == 0
+            ? bytes
+            : JsonSerializer.SerializeToUtf8Bytes(Of(value), AgentJson.Options);
+    }
+
+    /// <summary>Returns the value with everything that tells it from another. It is for arguments, which are never read back.</summary>
+    public static JsonElement Identifying(object? value) => Of(value, typeof(object), identifies: true, []);
+
+    private static JsonElement Of(object? value, Type type, bool identifies, object?[] enclosing)
+    {
+        var json = JsonSerializer.SerializeToElement(value, type, AgentJson.Options);
+        if (OmittedMembers.Of(value, type, identifies) is not { Count: > 0 } omitted)
+        {
+            return json;
+        }
+
+        var root = JsonSerializer.SerializeToNode(json);
+        object?[] outer = [.. enclosing, value];
+        foreach (
+            var member in omitted.Where(one =>
+                one.Value is string or null || !outer.Contains(one.Value, ReferenceEqualityComparer.Instance)
+            )
+        )
+        {
+            if (member.Owner.Aggregate(root, Child) is JsonObject owner && TryWrite(member, identifies, outer) is { } content)
+            {
+                owner[member.Name] = JsonSerializer.SerializeToNode(content);
+            }
+        }
+
+        return JsonSerializer.SerializeToElement(root, AgentJson.Options);
+    }
+
+    /// <summary>Returns null for a member that is no data, such as a stream or a task.</summary>
+    private static JsonElement? TryWrite(OmittedMember member, bool identifies, object?[] enclosing)
+    {
+        try
+        {
+            return enclosing.Length < AgentJson.Options.MaxDepth && member.Value is not Task
+                ? Of(member.Value, member.Type, identifies, enclosing)
+                : null;
+        }
+        catch (Exception error) when (error is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static JsonNode? Child(JsonNode? node, object step) =>
+        (node, step) switch
+        {
+            (JsonObject members, string name) => members[name],
+            (JsonObject entries, int index) when index < entries.Count => entries[index],
+            (JsonArray items, int index) when index < items.Count => items[index],
+            _ => null,
+        };
+}

@@ -1,0 +1,14 @@
+namespace Coordination.Contracts;
+
+/// <summary>The names of domain events: <c>Namespace:Type</c>, with a <c>+</c> before a nested type. The colon keeps them apart from every endpoint's name.</summary>
+internal static class EventTypes
+{
+    public const int MaxEvents = 20;
+    public const int MaxBytes = 32 * 1024;
+
+    public static bool IsValid(string name) =>
+        name.Length <= 200 && name.Split(':') is { Length: 2 } parts && parts[0].Split('.').Concat(parts[1].Split('+')).All(IsIdentifier);
+
+    private static bool IsIdentifier(string part) =>
+        part.Length > 0 && part.All(c => c is (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or (>= '0' and <= '9') or '_');
+}

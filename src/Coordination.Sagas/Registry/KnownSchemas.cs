@@ -1,0 +1,74 @@
+using System.Data.Common;
+using System.Text.Json;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+
+namespace Coordination.Sagas.Registry;
+
+/// <summary>Checks plans against the schemas of this process's agents and, from a cache, the last ones that other workers have announced.</summary>
+internal sealed class KnownSchemas : IDisposable
+{
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2);
+
+    /// <summary>A plan is faulted only by schemas that were just read, because its agent may have been deployed a moment ago.</summary>
+    private static readonly TimeSpan JustRead = TimeSpan.FromMilliseconds(100);
+
+    private readonly Cached<ILookup<string, KnownSchema>> announced;
+    private readonly ILookup<string, LocalContract> local;
+    private readonly IReadOnlyCollection<string>? policies;
+
+    public KnownSchemas(
+        IUnitOfWorkFactory units,
+        IEnumerable<LocalContract> local,
+        IReadOnlyCollection<string>? policies,
+        bool isStrict,
+        TimeProvider time
+    )
+    {
+        (this.local, this.policies, IsStrict) = (local.ToLookup(one => one.AgentType, StringComparer.Ordinal), policies, isStrict);
+        var (contracts, table) = (units.Dialect.Table("agent_contract"), units.Dialect.Table("contract_schema"));
+        var current = new Statement(
+            $"""
+            SELECT c.agent_type, c.contract, s.input_schema, s.output_schema
+            FROM {contracts} AS c LEFT JOIN {table} AS s ON s.agent_type = c.agent_type AND s.contract = c.contract
+            WHERE s.last_seen_at > {units.Dialect.NowPlus("@ago")}
+              OR NOT EXISTS (SELECT 1 FROM {table} AS n WHERE n.agent_type = s.agent_type AND n.contract = s.contract AND n.last_seen_at > s.last_seen_at)
+            """,
+            ("ago", -ContractStore.LiveForMs, ColumnKind.Int64)
+        );
+        announced = new(
+            time,
+            Fresh,
+            async token =>
+                (
+                    await units.QueryAsync(
+                        current,
+                        row => (Type: row.GetString(0), Schema: new KnownSchema(row.GetString(1), Parse(row, 2), Parse(row, 3))),
+                        token
+                    )
+                ).ToLookup(row => row.Type, row => row.Schema, StringComparer.Ordinal)
+        );
+    }
+
+    /// <summary>Whether a plan with problems is rejected, as opposed to started with a warning.</summary>
+    public bool IsStrict { get; }
+
+    public async ValueTask<List<Problem>> ProblemsAsync(RunPlan plan, CancellationToken cancellationToken)
+    {
+        var known = await announced.GetAsync(cancellationToken);
+        var problems = Check(plan, known);
+        var mayBeStale = problems.Count > 0 || (IsStrict && plan.Steps.Any(step => !known.Contains(step.AgentType)));
+        return mayBeStale ? Check(plan, await announced.GetAsync(JustRead, cancellationToken)) : problems;
+    }
+
+    public void Dispose() => announced.Dispose();
+
+    private List<Problem> Check(RunPlan plan, ILookup<string, KnownSchema> known) =>
+        [.. new WiringCheck(type => known[type].Concat(local[type].Select(SchemaOf)), policies).Problems(plan)];
+
+    private static KnownSchema SchemaOf(LocalContract contract) =>
+        new(contract.Contract, contract.Schemas()?.Input, contract.Schemas()?.Output);
+
+    private static JsonElement? Parse(DbDataReader row, int column) =>
+        row.IsDBNull(column) ? null : JsonElement.Parse(row.GetString(column));
+}

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+
+namespace Coordination.Workers;
+
+// Domain events.
+public abstract partial class AgentContext
+{
+    /// <summary>The events of an inline agent, which has no history.</summary>
+    private readonly ConcurrentQueue<StepEvent> inlineEvents = new();
+
+    /// <summary>
+    /// Emits a domain event for MassTransit consumers. The host publishes it in the commit that accepts the step's result, so an attempt that fails or is
+    /// suspended publishes nothing. Delivery is at least once, under one message id. Compensation does not recall an event.
+    /// </summary>
+    /// <param name="message">A class or record in a namespace. A step may emit 20 events with 32 KB in all.</param>
+    /// <exception cref="PermanentFailure">The type cannot be an event, a limit is exceeded, or the caller is a compensation or a vote.</exception>
+    public void Emit<T>(T message)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        var emitted = new StepEvent { Type = DomainEvents.TypeNameOf(message.GetType()), Message = DomainEvents.Write(message) };
+        var fault =
+            !MayEmit ? "a compensation or a vote has no result to publish it with"
+            : !EventRules.IsType(emitted.Type) || DomainEvents.IsRenamed(message.GetType())
+                ? "its type must be in a namespace and have an ASCII name, without type arguments, [EntityName] and [MessageUrn]"
+            : SessionIfAny?.Legacy is not null && EffectScope.Current is not null
+                ? "a step that release 0.3 or older began cannot emit inside an effect"
+            : EventRules.Fault([.. Events, emitted]);
+        if (fault is not null)
+        {
+            throw new PermanentFailure($"{message.GetType().Name} was not emitted: {fault}.", ReasonCode.ContractInvalid);
+        }
+
+        if (SessionIfAny is { } session)
+        {
+            session.Scheduler.Emit(emitted);
+        }
+        else
+        {
+            inlineEvents.Enqueue(emitted);
+        }
+    }
+
+    internal bool MayEmit { get; init; } = true;
+
+    /// <summary>The events that the step's result would carry now.</summary>
+    internal IReadOnlyList<StepEvent> Events
+    {
+        get
+        {
+            if (SessionIfAny?.Scheduler is not { } scheduler)
+            {
+                return [.. inlineEvents];
+            }
+
+            lock (scheduler.Gate)
+            {
+                return scheduler.Root.Events.All;
+            }
+        }
+    }
+}

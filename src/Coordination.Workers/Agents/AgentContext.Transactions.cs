@@ -1,0 +1,44 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Coordination.Workers;
+
+// Writes to the application's own database.
+public abstract partial class AgentContext
+{
+    /// <summary>
+    /// Writes to the application's database exactly once. Each try gets a new <typeparamref name="TDb"/> and a transaction, which also stores a receipt of the
+    /// effect. The model needs <see cref="EffectReceiptModelExtensions.AddEffectReceipts"/>. A transient error is retried.
+    /// </summary>
+    /// <param name="name">The write's name, for one write per step. An <see cref="EffectTool"/> allows several, distinguished by its scope.</param>
+    /// <param name="args">The arguments, as an object. Requesting the same write with other arguments fails.</param>
+    /// <param name="write">Makes the changes, which are then saved and committed. It may run again after a rollback.</param>
+    /// <exception cref="EffectFailure">Nothing was written, and no further retry is allowed.</exception>
+    public Task Transaction<TDb>(string name, object? args, Func<TDb, CancellationToken, Task> write)
+        where TDb : DbContext => Transaction(new EffectTool(name), args, write);
+
+    /// <inheritdoc cref="Transaction{TDb}(string, object?, Func{TDb, CancellationToken, Task})"/>
+    /// <param name="tool">The write's name, scope and limits. Its class is taken to be <see cref="EffectClass.Keyed"/>.</param>
+    /// <param name="args">The arguments, as an object that has the members named in the tool's scope.</param>
+    /// <param name="write">Makes the changes, which are then saved and committed. It may run again after a rollback.</param>
+    public Task Transaction<TDb>(EffectTool tool, object? args, Func<TDb, CancellationToken, Task> write)
+        where TDb : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(tool);
+        ArgumentNullException.ThrowIfNull(write);
+        var services =
+            ServicesIfAny
+            ?? throw new InvalidOperationException($"Set TestAgentContext.Services to a provider that has {typeof(TDb).Name}.");
+        return Effect(
+            tool with
+            {
+                Class = EffectClass.Keyed,
+                KeyGoodFor = TimeSpan.MaxValue,
+            },
+            args,
+            (key, token) => EffectReceipts.WriteOnceAsync(services, key, write, token)
+        );
+    }
+
+    /// <summary>The services from which each transaction takes a scope.</summary>
+    private protected virtual IServiceProvider? ServicesIfAny => null;
+}

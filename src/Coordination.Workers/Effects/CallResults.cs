@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Coordination.Contracts;
+
+namespace Coordination.Workers;
+
+/// <summary>Gives the agent the recorded form of a call's result, so that a replay gets the same value. A result with a <see cref="ResultLoss"/> is the exception.</summary>
+internal sealed class CallResults(SessionSettings settings, StepJournal journal)
+{
+    /// <summary>The results of this execution's calls that the journal cannot restore, by key.</summary>
+    private readonly ConcurrentDictionary<string, object?> originals = new(StringComparer.Ordinal);
+
+    /// <summary>Notes the result of a call whose outcome has been recorded.</summary>
+    public void Returned<T>(EffectIntent intent, JournalRecord outcome, T result)
+    {
+        if (ResultLoss.In(outcome.Detail) is not null)
+        {
+            originals[intent.Key] = result;
+        }
+    }
+
+    /// <exception cref="PermanentFailure">The result was not kept, or does not fit <typeparamref name="T"/>.</exception>
+    public async Task<T> OfAsync<T>(EffectIntent intent, EffectState state)
+    {
+        var result = state.Elsewhere is { } reference ? await journal.ReadAsync(reference) : state.Result;
+        if (result is null)
+        {
+            return typeof(T) == typeof(NoResult)
+                ? default!
+                : throw new PermanentFailure(
+                    $"{intent.Tool.Id} was done, but {state.Detail ?? "its result was not kept"}. Return what is small and can be written as JSON, for example a reference.",
+                    ReasonCode.ContractInvalid
+                );
+        }
+
+        var json = JsonSerializer.Deserialize<JsonElement>(result);
+        var restored =
+            typeof(T) == typeof(JsonElement) ? (T)(object)json
+            : json.ValueKind == JsonValueKind.Null ? default!
+            : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Tolerant, out var value, out var problem) ? value!
+            : throw problem!;
+        return ResultLoss.In(state.Detail) is { } loss ? Despite(loss, intent, json, restored) : restored;
+    }
+
+    /// <summary>The agent may never use the member, so only strict replay refuses the result at once.</summary>
+    private T Despite<T>(ResultLoss loss, EffectIntent intent, JsonElement recorded, T restored)
+    {
+        var isFirst = originals.TryGetValue(intent.Key, out var original);
+        if (isFirst ? settings.StrictReplay : loss.Persists(recorded, restored))
+        {
+            throw loss.ToFailure(intent.Tool.Id);
+        }
+
+        journal.Scheduler.Settings.ReportDivergence(loss.Describe(intent.Tool.Id));
+        return original is T whole ? whole : restored;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Runtime.ExceptionServices;
+using Coordination.Contracts;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Makes an EF Core write happen once:
+/// 1. a transaction inserts a receipt with the effect's key, so a concurrent try of the same effect waits for it and then conflicts;
+/// 2. the application's changes join that transaction;
+/// 3. a later try finds the receipt and writes nothing.
+/// An error before the commit therefore proves that nothing was written.
+/// </summary>
+internal static class EffectReceipts
+{
+    /// <summary>The entity and its properties. They are part of applications' migrations, so they must not change.</summary>
+    public const string Entity = "CoordinationEffectReceipt";
+    public const string Key = "EffectKey";
+    public const string CreatedAt = "CreatedAt";
+
+    public static async Task WriteOnceAsync<TDb>(
+        IServiceProvider services,
+        string key,
+        Func<TDb, CancellationToken, Task> write,
+        CancellationToken token
+    )
+        where TDb : DbContext
+    {
+        await using var scope = services.CreateAsyncScope();
+        var db =
+            scope.ServiceProvider.GetService<TDb>()
+            ?? throw new PermanentFailure($"{typeof(TDb).Name} is not registered. Call AddDbContext.");
+        if (db.Model.FindEntityType(Entity) is null)
+        {
+            throw new PermanentFailure(
+                $"{typeof(TDb).Name} has no table for receipts. Call modelBuilder.AddEffectReceipts() in OnModelCreating, and add a migration."
+            );
+        }
+
+        // A retrying strategy allows a transaction only inside itself. It does not see the error, because the effect owns the retries.
+        var failure = await db
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                try
+                {
+                    await CommitAsync(db, key, write, token);
+                    return null;
+                }
+                catch (Exception error)
+                {
+                    return ExceptionDispatchInfo.Capture(error);
+                }
+            });
+        failure?.Throw();
+    }
+
+    private static async Task CommitAsync<TDb>(TDb db, string key, Func<TDb, CancellationToken, Task> write, CancellationToken token)
+        where TDb : DbContext
+    {
+        var receipts = db.Set<Dictionary<string, object>>(Entity);
+        var (hasReceipt, isCommitting) = (false, false);
+        try
+        {
+            if (await ExistsAsync())
+            {
+                return;
+            }
+
+            await using var transaction = await db.Database.BeginTransactionAsync(token);
+            receipts.Add(new(StringComparer.Ordinal) { [Key] = key, [CreatedAt] = TimeProvider.System.GetUtcNow() });
+            await db.SaveChangesAsync(token);
+            hasReceipt = true;
+            await write(db, token);
+            await db.SaveChangesAsync(token);
+            isCommitting = true;
+            await transaction.CommitAsync(token);
+        }
+        catch (Exception error) when (error is not (EffectFailure or OperationCanceledException or SuspendSignal or InputRequiredException))
+        {
+            if (!hasReceipt && error is DbUpdateException && await ExistsAsync())
+            {
+                return;
+            }
+
+            var verdict =
+                error is DbUpdateConcurrencyException
+                    ? new CallVerdict(true, true, ReasonCode.Degraded, "Another writer had changed a row.")
+                    : CallErrors.Read(error, null);
+            // A commit that the server has refused, as for a deferred constraint, is rolled back. After any other error its outcome is unknown.
+            var isUnknown = isCommitting && DatabaseErrors.In(error) is not { SqlState: ['2', '3', ..] or "40001" or "40P01" };
+            throw new CallFailedException(
+                isUnknown
+                    ? verdict with
+                    {
+                        Certain = false,
+                        Retryable = true,
+                        Code = ReasonCode.Degraded,
+                    }
+                    : verdict with
+                    {
+                        Certain = true,
+                    },
+                error
+            );
+        }
+
+        Task<bool> ExistsAsync() => receipts.AnyAsync(receipt => EF.Property<string>(receipt, Key) == key, token);
+    }
+}

@@ -1,0 +1,107 @@
+using Coordination.Testing;
+using Npgsql;
+
+namespace Coordination.Packages.Tests;
+
+/// <summary>The service in <c>ShopService</c>, built on the packages with default project settings.</summary>
+[Trait("needs", "servers")]
+public sealed class An_existing_service(An_existing_service.Built shop) : IClassFixture<An_existing_service.Built>
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Behaves_the_same_with_Coordination_in_both_orders_of_registration()
+    {
+        var alone = Own(await shop.RunAsync("--guest=none", "--describe=yes"));
+        alone.Length.ShouldBe(6);
+
+        foreach (var guest in (string[])["before", "after"])
+        {
+            var output = await shop.RunAsync($"--guest={guest}", "--describe=yes", $"--order={Guid.NewGuid()}", "--notify=yes");
+
+            Own(output).ShouldBe(alone);
+            output.ShouldContain("run: completed, traced: True");
+            output.ShouldContain("Add EffectHttpHandler");
+        }
+
+        static string[] Own(string output) => [.. output.Split('\n').Where(line => line.StartsWith("own ", StringComparison.Ordinal))];
+    }
+
+    /// <summary>The commits are those of the intent, the application's row, the outcome, the result, and the run's transition with the event.</summary>
+    [Theory, Trait("req", "IDM-03")]
+    [InlineData("E1:1")]
+    [InlineData("E2:1")]
+    [InlineData("E3:1")]
+    [InlineData("W4:1")]
+    [InlineData("S2:2")]
+    [InlineData("S3:2")]
+    public async Task That_is_killed_around_a_commit_writes_one_row_and_publishes_under_one_message_id(string failpoint)
+    {
+        var order = Guid.NewGuid();
+        await shop.KillAsync(failpoint, "--guest=after", $"--order={order}");
+
+        (await shop.RunAsync("--guest=after", $"--order={order}")).ShouldContain("run: completed");
+
+        await using var ledger = NpgsqlDataSource.Create(shop.Ledger);
+        await using var count = ledger.CreateCommand(
+            $"""SELECT count(*) FILTER (WHERE "MessageId" IS NULL) || ' row, ' || count(DISTINCT "MessageId") || ' id' FROM "Lines" WHERE "Order" = '{order}'"""
+        );
+        (await count.ExecuteScalarAsync(Cancel)).ShouldBe("1 row, 1 id");
+    }
+
+    public sealed class Built(Feed feed) : IAsyncLifetime
+    {
+        private const string Packages = """
+            dotnet add package Coordination.Sagas
+            dotnet add package Coordination.Workers
+            dotnet add package Microsoft.Extensions.Http.Resilience --version 10.11.0
+            dotnet add package Npgsql.DependencyInjection --version 10.0.3
+            dotnet add package OpenTelemetry.Extensions.Hosting --version 1.20.1
+            """;
+
+        private readonly Outside outside = new(feed);
+
+        public string Ledger => outside.Environment["ledger"];
+
+        private string Program => Path.Combine(outside.Folder, "shop", "out", "shop");
+
+        public async ValueTask InitializeAsync()
+        {
+            outside.Write(
+                "shop/Program.cs",
+                await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "ShopService", "Program.cs.txt"), Cancel)
+            );
+            await outside.RunAsync(
+                "dotnet",
+                "build",
+                outside.Write("shop/shop.csproj", outside.Project(isWeb: true, Packages)),
+                "-o",
+                Path.GetDirectoryName(Program)!
+            );
+            var postgres = await TestServers.Postgres(Cancel);
+            outside.Environment["broker"] = (await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel)).ToString();
+            outside.Environment["ledger"] = await postgres.NewDatabaseAsync(ct: Cancel);
+            outside.Environment["store"] = await postgres.NewDatabaseAsync(ct: Cancel);
+        }
+
+        public Task<string> RunAsync(params string[] arguments) => outside.RunAsync(Program, arguments);
+
+        public async Task KillAsync(string failpoint, params string[] arguments)
+        {
+            var environment = new Dictionary<string, string>(outside.Environment, StringComparer.Ordinal)
+            {
+                ["DOTNET_ENVIRONMENT"] = "Testing",
+                ["COORD_FAILPOINTS_ENABLED"] = "1",
+                ["COORD_FAILPOINT"] = $"{failpoint}:kill",
+            };
+            using var program = OtherProgram.Start(outside.Folder, environment, Program, arguments);
+            (await Should.ThrowAsync<InvalidOperationException>(program.EndAsync(Cancel))).Message.ShouldContain("137");
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            outside.Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+}
