@@ -35,8 +35,18 @@ public abstract partial class AgentContext
                 KeyGoodFor = TimeSpan.MaxValue,
             },
             args,
-            (key, token) => EffectReceipts.WriteOnceAsync(services, key, write, token)
+            (key, token) => EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, token)
         );
+
+        // What a delegate writes after it has caught the step's suspension must not be committed.
+        async Task WriteAsync(TDb db, CancellationToken token)
+        {
+            await write(db, token);
+            if (Suspension.Signal is { } signal)
+            {
+                throw signal;
+            }
+        }
     }
 
     /// <summary>The services from which each transaction takes a scope.</summary>

@@ -73,7 +73,21 @@ internal static class EffectReceipts
             await db.SaveChangesAsync(token);
             hasReceipt = true;
             await write(db, token);
+            if (db.Database.CurrentTransaction != transaction)
+            {
+                if (!db.ChangeTracker.HasChanges() && await ExistsAsync())
+                {
+                    return;
+                }
+
+                throw new PermanentFailure(
+                    "The delegate of Transaction has ended its transaction. Return to commit, or throw to roll back."
+                );
+            }
+
             await db.SaveChangesAsync(token);
+            // After an error that the delegate has caught, PostgreSQL turns a commit into a silent rollback. It refuses this query instead.
+            await ExistsAsync();
             isCommitting = true;
             await transaction.CommitAsync(token);
         }

@@ -36,6 +36,18 @@ public sealed class A_write_to_the_application_s_database
         (run.Status, rows).ShouldBe(("failed", 0));
     }
 
+    [Theory]
+    [InlineData("error", "failed", 0)]
+    [InlineData("rollback", "failed", 0)]
+    [InlineData("suspension", "completed", 1)]
+    [InlineData("event", "failed", 0)]
+    public async Task Is_not_committed_after_a_mishap_in_its_delegate(string mishap, string status, int expected)
+    {
+        var (run, rows) = await BookAsync("careless", "none", mishap);
+
+        (run.Status, rows).ShouldBe((status, expected));
+    }
+
     private static async Task<(RunInfo Run, int Rows)> BookAsync(string agent, string fault, string id)
     {
         var database = await (await TestServers.Postgres(Ct)).NewDatabaseAsync(ct: Ct);
@@ -45,7 +57,10 @@ public sealed class A_write_to_the_application_s_database
         IInterceptor[] faults = [new FailingInsert(fault), new LostCommit(fault)];
         service.AddCoordination();
         service.Services.AddDbContext<Ledger>(options => options.UseNpgsql(database).AddInterceptors(faults));
-        service.Services.AddAgent<Bookkeeper>("transaction").AddAgent<InjectedBookkeeper>("injected");
+        service
+            .Services.AddAgent<Bookkeeper>("transaction")
+            .AddAgent<InjectedBookkeeper>("injected")
+            .AddAgent<CarelessBookkeeper>("careless");
         await service.StartAsync();
 
         return (await service.RunAsync(Plan.Named("book").Step("book", agent, new Claim(id, 700))), await check.Payouts.CountAsync(Ct));
@@ -138,5 +153,31 @@ public sealed class A_write_to_the_application_s_database
             fault == "lost-commit"
                 ? throw new NpgsqlException("Exception while reading from stream", new IOException())
                 : Task.CompletedTask;
+    }
+
+    private sealed class CarelessBookkeeper : IAgent<Claim, Claim>
+    {
+        public async Task<Claim> ExecuteAsync(Claim claim, AgentContext context, CancellationToken cancellationToken)
+        {
+            await context.Transaction<Ledger>("book", claim, WriteAsync);
+            return claim;
+
+            async Task WriteAsync(Ledger db, CancellationToken token)
+            {
+                db.Add(new Payout { Claim = claim.Id });
+                await db.SaveChangesAsync(token);
+                if (claim.Id == "event")
+                    context.Emit(new ClaimPaid("a\0b", 1));
+                var mishap = claim.Id switch
+                {
+                    "error" => db.Database.ExecuteSqlRawAsync("SELECT 1 / 0", token),
+                    "rollback" => db.Database.RollbackTransactionAsync(token),
+                    _ => context.SleepAsync(TimeSpan.FromSeconds(3), token),
+                };
+                await mishap.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                if (claim.Id == "suspension" && !mishap.IsCompletedSuccessfully)
+                    db.Add(new Payout { Claim = "caught" });
+            }
+        }
     }
 }
