@@ -14,7 +14,7 @@ internal sealed class MatrixAgent(SinkClient sink) : ICompensatingAgent<Act, Act
     private static readonly EffectTool Set = new("set", EffectClass.Idempotent);
     private static readonly EffectTool Keyed = new("order", EffectClass.Keyed);
 
-    // Whoever calls the sink and dies is answered within milliseconds. A later attempt waits for the timeout before it probes.
+    // The sink handles a killed worker's request within milliseconds. The next attempt waits for the timeout before it probes.
     private static readonly EffectTool Probed = new("book", EffectClass.Probed)
     {
         SettleTime = TimeSpan.FromSeconds(1),
