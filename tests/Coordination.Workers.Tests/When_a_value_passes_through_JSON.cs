@@ -53,6 +53,65 @@ public sealed class When_a_value_passes_through_JSON
         error.Message.ShouldContain("[JsonDerivedType]");
     }
 
+    [Fact]
+    public async Task A_result_that_is_a_tuple_is_restored()
+    {
+        var first = new TestAgentContext();
+        await first.Effect("charge", EffectClass.Keyed, null, (_, _) => Task.FromResult(("r-1", 7)));
+
+        var replayed = await (await first.NextAttemptAsync()).Effect("charge", EffectClass.Keyed, null, (_, _) => Task.FromResult(("", 0)));
+
+        replayed.ShouldBe(("r-1", 7));
+    }
+
+    [Fact]
+    public async Task Internal_properties_distinguish_calls_and_reach_the_first_execution()
+    {
+        var context = new TestAgentContext();
+
+        foreach (var cents in (int[])[1, 2])
+            (await context.Read("price", new Quote { Cents = cents }, _ => Task.FromResult(new Quote { Cents = cents }))).Cents.ShouldBe(
+                cents
+            );
+    }
+
+    [Fact]
+    public async Task A_dictionary_that_ignores_case_reaches_the_first_execution()
+    {
+        var rates = new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase) { ["EUR"] = 1 };
+
+        (await new TestAgentContext().Read("rates", null, _ => Task.FromResult(rates))).ShouldContainKey("eur");
+    }
+
+    [Fact]
+    public async Task A_replay_is_held_at_a_value_that_it_would_change()
+    {
+        var first = new TestAgentContext();
+        await ReadAsync(first);
+
+        var held = await Should.ThrowAsync<InputRequiredException>(ReadAsync(await first.NextAttemptAsync()));
+
+        held.Question.ShouldContain("cannot restore");
+
+        static Task ReadAsync(AgentContext context) => context.Read("wei", null, _ => Task.FromResult(new System.Numerics.BigInteger(5)));
+    }
+
+    [Fact]
+    public async Task A_member_that_cannot_be_written_is_named()
+    {
+        var error = await Should.ThrowAsync<PermanentFailure>(
+            new TestAgentContext().Read("score", null, _ => Task.FromResult(new { risk = new { rate = double.NaN } }))
+        );
+
+        error.Message.ShouldContain("/risk/rate");
+    }
+
+    public sealed class Quote
+    {
+        public string Currency { get; init; } = "EUR";
+        internal int Cents { get; init; }
+    }
+
     public record Payment(int Cents);
 
     public sealed record CardPayment(int Cents, string Brand) : Payment(Cents);

@@ -20,6 +20,16 @@ internal static class MemberAccess
         where contract.Properties.All(property => property.Name != name)
         select (name, field);
 
+    public static void AddFields(JsonTypeInfo contract)
+    {
+        foreach (var (name, field) in OmittedFields(contract).DistinctBy(one => one.Name).ToList())
+        {
+            var added = contract.CreateJsonPropertyInfo(field.FieldType, name);
+            (added.Get, added.Set) = (field.GetValue, field.SetValue);
+            contract.Properties.Add(added);
+        }
+    }
+
     /// <summary>Changes a contract so that reading restores these members.</summary>
     public static void MakeSettable(JsonTypeInfo contract)
     {
@@ -28,13 +38,7 @@ internal static class MemberAccess
             return;
         }
 
-        foreach (var (name, field) in OmittedFields(contract).DistinctBy(one => one.Name).ToList())
-        {
-            var added = contract.CreateJsonPropertyInfo(field.FieldType, name);
-            (added.Get, added.Set) = (field.GetValue, field.SetValue);
-            contract.Properties.Add(added);
-        }
-
+        AddFields(contract);
         foreach (var property in contract.Properties)
         {
             if (

@@ -18,11 +18,12 @@ namespace Coordination.Client;
 internal sealed record OmittedMember(object[] Owner, string Name, object? Value, Type Type, bool IsReadable);
 
 /// <summary>Finds the data that JSON drops from a value without an error.</summary>
-/// <param name="withUnreadable">Besides public fields, finds the members of derived types and the state of types without public members.</param>
+/// <param name="withUnreadable">Besides public fields, finds internal properties, comparers, the members of derived types and the state of types without public members.</param>
 internal sealed class OmittedMembers(bool withUnreadable)
 {
     private static readonly ConcurrentDictionary<Type, bool> MayHaveFields = new();
     private static readonly ConcurrentDictionary<Type, (string Name, FieldInfo Field)[]> Fields = new();
+    private static readonly ConcurrentDictionary<Type, PropertyInfo[]> InternalProperties = new();
 
     private readonly List<OmittedMember> found = [];
     private readonly List<object> path = [];
@@ -59,6 +60,17 @@ internal sealed class OmittedMembers(bool withUnreadable)
     private static bool IsDefault(object? value) =>
         value is null || (value.GetType().IsValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType())));
 
+    /// <summary>A dictionary or set that ignores case is read back as one that does not.</summary>
+    private static bool HasLostComparer(object value, JsonTypeInfo contract) =>
+        (contract.KeyType ?? contract.ElementType) == typeof(string)
+        && ComparerOf(value) is { } comparer
+        && comparer.Equals("a", "A")
+        && (contract.CreateObject is null || ComparerOf(contract.CreateObject())?.Equals("a", "A") is not true);
+
+    private static IEqualityComparer<string>? ComparerOf(object collection) =>
+        collection.GetType().GetProperties().FirstOrDefault(property => property.Name == "Comparer")?.GetValue(collection)
+        as IEqualityComparer<string>;
+
     private bool MayOmit(Type type) =>
         withUnreadable
             ? type == typeof(object) || ContractOf(type).Kind != JsonTypeInfoKind.None
@@ -79,7 +91,16 @@ internal sealed class OmittedMembers(bool withUnreadable)
         {
             VisitObject(value, contract);
         }
-        else if (contract.Kind != JsonTypeInfoKind.None && value is IEnumerable items && MayOmit(contract.ElementType!))
+        else if (withUnreadable && HasLostComparer(value, contract))
+        {
+            found.Add(new([.. path], "comparer", Value: null, typeof(object), IsReadable: false));
+        }
+
+        if (
+            contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
+            && value is IEnumerable items
+            && MayOmit(contract.ElementType!)
+        )
         {
             foreach (var (index, item) in items.Cast<object?>().Index())
             {
@@ -122,7 +143,11 @@ internal sealed class OmittedMembers(bool withUnreadable)
             }
         }
 
-        foreach (var (name, content) in withUnreadable ? Unreadable(value, contract).Where(one => !IsDefault(one.Value)) : [])
+        foreach (
+            var (name, content) in withUnreadable
+                ? Unreadable(value, contract).Concat(Internal(value, contract)).Where(one => !IsDefault(one.Value))
+                : []
+        )
         {
             found.Add(new([.. path], name, content, typeof(object), IsReadable: false));
         }
@@ -151,9 +176,26 @@ internal sealed class OmittedMembers(bool withUnreadable)
         return contract.Properties.Count > 0 || FieldsOf(contract).Length > 0
             ? []
             : from field in actual.GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
-            where field.FieldType.IsEnum || Type.GetTypeCode(field.FieldType) != TypeCode.Object || field.FieldType == typeof(Guid)
+            where IsPlain(field.FieldType)
             select (field.Name, field.GetValue(value));
     }
+
+    /// <summary>Returns the internal properties that hold plain values. Those of a signed assembly are a library's own state.</summary>
+    private static IEnumerable<(string Name, object? Value)> Internal(object value, JsonTypeInfo contract) =>
+        from property in InternalProperties.GetOrAdd(
+            contract.Type,
+            static type =>
+                [
+                    .. type.GetProperties(BindingFlags.Instance | BindingFlags.NonPublic)
+                        .Where(one => one.GetMethod is { IsAssembly: true } && IsStored(one) && IsPlain(one.PropertyType))
+                        .Where(one => one.DeclaringType!.Assembly.GetName().GetPublicKeyToken() is null or [])
+                        .Where(one => !one.IsDefined(typeof(System.Text.Json.Serialization.JsonIncludeAttribute))),
+                ]
+        )
+        select (JsonNamingPolicy.CamelCase.ConvertName(property.Name), property.GetValue(value));
+
+    private static bool IsPlain(Type type) =>
+        Nullable.GetUnderlyingType(type) is { } inner ? IsPlain(inner) : Type.GetTypeCode(type) != TypeCode.Object || type == typeof(Guid);
 
     private static bool IsStored(PropertyInfo property) =>
         property.GetMethod!.IsDefined(typeof(CompilerGeneratedAttribute))

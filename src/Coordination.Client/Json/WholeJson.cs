@@ -32,7 +32,7 @@ internal static class WholeJson
         object?[] outer = [.. enclosing, value];
         foreach (
             var member in omitted.Where(one =>
-                one.Value is string or null || !outer.Contains(one.Value, ReferenceEqualityComparer.Instance)
+                one.Value is null ? one.IsReadable : one.Value is string || !outer.Contains(one.Value, ReferenceEqualityComparer.Instance)
             )
         )
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using MassTransit;
 using MassTransit.RabbitMqTransport.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +12,7 @@ namespace Coordination.Persistence;
 /// Sends stored messages. On RabbitMQ it uses our own publisher. It uses the bus for other transports and for what only MassTransit can route
 /// (its published events, and queues that it creates on first send). Without a broker, it delivers to local endpoints.
 /// </summary>
-internal sealed class TransportSender(
+internal sealed partial class TransportSender(
     IServiceProvider services,
     LocalEndpoints endpoints,
     TimeProvider clock,
@@ -19,6 +20,7 @@ internal sealed class TransportSender(
 ) : IOutboxSender, IHostedService, IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
+    private readonly ConcurrentDictionary<string, bool> unheard = new(StringComparer.Ordinal);
     private BusSender? bus;
     private RabbitPublisher? rabbit;
     private Task running = Task.CompletedTask;
@@ -123,12 +125,15 @@ internal sealed class TransportSender(
         }
         else if (DomainEvents.IsPublished(message))
         {
-            // Without a bus of the application, the event has no subscriber.
-            await (
-                services.GetService<IBusControl>() is { } own
-                    ? DomainEvents.PublishAsync(own, message, cancellationToken)
-                    : Task.CompletedTask
-            ).ConfigureAwait(false);
+            if (services.GetService<IBusControl>() is { } own && own != services.GetRequiredService<OwnBus>().Instance.BusControl)
+            {
+                await DomainEvents.PublishAsync(own, message, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                await PublishWithoutOwnBusAsync(message, cancellationToken).ConfigureAwait(false);
+            }
+
             return;
         }
         else if (isLocal)
@@ -139,6 +144,26 @@ internal sealed class TransportSender(
 
         await bus!.SendAsync(message, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>The application can have added consumers to Coordination's bus. Otherwise nothing in this process receives the event.</summary>
+    private Task PublishWithoutOwnBusAsync(OutgoingMessage message, CancellationToken cancellationToken)
+    {
+        if (unheard.TryAdd(message.MessageType, true))
+        {
+            NoApplicationBus(logger, message.MessageType);
+        }
+
+        return services.GetService<IBusControl>() is { } shared
+            ? DomainEvents.PublishAsync(shared, message, cancellationToken)
+            : Task.CompletedTask;
+    }
+
+    [LoggerMessage(
+        7813,
+        LogLevel.Warning,
+        "An agent has emitted {MessageType}, but this embedded program has no bus of its own. To consume events, call AddMassTransit before AddCoordination"
+    )]
+    private static partial void NoApplicationBus(ILogger logger, string messageType);
 
     private void SendLocally(OutgoingMessage message)
     {

@@ -61,10 +61,16 @@ internal sealed class KnownSchemas : IDisposable
         return mayBeStale ? Check(plan, await announced.GetAsync(JustRead, cancellationToken)) : problems;
     }
 
+    /// <inheritdoc cref="WiringCheck.UnservedContracts"/>
+    public async ValueTask<IEnumerable<string>> UnservedContractsAsync(RunPlan plan, CancellationToken cancellationToken) =>
+        CheckWith(await announced.GetAsync(cancellationToken)).UnservedContracts(plan);
+
     public void Dispose() => announced.Dispose();
 
-    private List<Problem> Check(RunPlan plan, ILookup<string, KnownSchema> known) =>
-        [.. new WiringCheck(type => known[type].Concat(local[type].Select(SchemaOf)), policies).Problems(plan)];
+    private List<Problem> Check(RunPlan plan, ILookup<string, KnownSchema> known) => [.. CheckWith(known).Problems(plan)];
+
+    private WiringCheck CheckWith(ILookup<string, KnownSchema> known) =>
+        new(type => known[type].Concat(local[type].Select(SchemaOf)), policies);
 
     private static KnownSchema SchemaOf(LocalContract contract) =>
         new(contract.Contract, contract.Schemas()?.Input, contract.Schemas()?.Output);

@@ -32,6 +32,14 @@ internal sealed class WiringCheck(Func<string, IEnumerable<KnownSchema>> schemas
         }
     }
 
+    /// <summary>Names the contracts that no known worker of their agent type serves. Such a step waits, which is right if its worker is about to be deployed.</summary>
+    public IEnumerable<string> UnservedContracts(RunPlan plan) =>
+        from step in plan.Steps
+        where step is { Contract: not null, Electorate: null }
+        let served = schemasOf(step.AgentType).Select(schema => schema.Contract).Distinct(StringComparer.Ordinal).ToList()
+        where served.Count > 0 && !served.Contains(step.Contract, StringComparer.Ordinal)
+        select $"step '{step.Id}' waits, because no worker has announced the contract '{step.Contract}'{Nearest.Hint(step.Contract!, served)}";
+
     private List<KnownSchema> SchemasOf(PlanStep step) =>
         step.Electorate is null
             ? [.. schemasOf(step.AgentType).Where(schema => step.Contract is null || schema.Contract == step.Contract)]

@@ -70,13 +70,14 @@ internal sealed class RunAdmission(
         var wiring = await schemas.ProblemsAsync(submission.Plan, token);
         if (wiring.Count > 0 && schemas.IsStrict)
             return new SubmissionVerdict.Reject(wiring);
+        List<string> warnings = [.. wiring.Select(one => one.Message), .. await schemas.UnservedContractsAsync(submission.Plan, token)];
 
         var holder = await HolderAsync(submission, delivery);
         return holder switch
         {
             null => new SubmissionVerdict.Start(parent)
             {
-                Warning = wiring.Count == 0 ? null : Text.Bounded(string.Join("; ", wiring.Take(5).Select(one => one.Message)), 500),
+                Warning = warnings.Count == 0 ? null : Text.Bounded(string.Join("; ", warnings.Take(5)), 500),
             },
             // Joining a run that is being cancelled or compensated would only share its failure.
             { IsEnding: true } => ForEndOfScope,

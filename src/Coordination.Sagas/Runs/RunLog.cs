@@ -37,7 +37,7 @@ internal static partial class RunLog
     [LoggerMessage(
         4108,
         LogLevel.Warning,
-        "Run {RunId} ({Plan}) starts, and is expected to fail: {Problems}. RunsOptions.StrictSchemas rejects such a plan"
+        "Run {RunId} ({Plan}) starts, but may not complete: {Problems}. RunsOptions.StrictSchemas rejects a plan whose pointers, members or policies cannot resolve"
     )]
     public static partial void PlanCannotResolve(this ILogger logger, Guid runId, string plan, string problems);
 }

@@ -16,7 +16,7 @@ public abstract partial class AgentContext
     /// suspended publishes nothing. Delivery is at least once, under one message id. Compensation does not recall an event.
     /// </summary>
     /// <param name="message">A class or record in a namespace. A step may emit 20 events with 32 KB in all.</param>
-    /// <exception cref="PermanentFailure">The type cannot be an event, a limit is exceeded, or the caller is a compensation or a vote.</exception>
+    /// <exception cref="PermanentFailure">The type cannot be an event, JSON would lose a member, a limit is exceeded, or the caller is a compensation or a vote.</exception>
     public void Emit<T>(T message)
         where T : class
     {
@@ -28,7 +28,7 @@ public abstract partial class AgentContext
                 ? "its type must be in a namespace and have an ASCII name, without type arguments, [EntityName] and [MessageUrn]"
             : SessionIfAny?.Legacy is not null && EffectScope.Current is not null
                 ? "a step that release 0.3 or older began cannot emit inside an effect"
-            : EventRules.Fault([.. Events, emitted]);
+            : EventRules.Fault([.. Events, emitted]) ?? LossIn(message, emitted);
         if (fault is not null)
         {
             throw new PermanentFailure($"{message.GetType().Name} was not emitted: {fault}.", ReasonCode.ContractInvalid);
@@ -47,19 +47,14 @@ public abstract partial class AgentContext
     internal bool MayEmit { get; init; } = true;
 
     /// <summary>The events that the step's result would carry now.</summary>
-    internal IReadOnlyList<StepEvent> Events
-    {
-        get
-        {
-            if (SessionIfAny?.Scheduler is not { } scheduler)
-            {
-                return [.. inlineEvents];
-            }
+    internal IReadOnlyList<StepEvent> Events =>
+        SessionIfAny is { } session
+            ? session.Scheduler.Events(key => session.Find(key)?.Status == EffectStatus.Succeeded)
+            : [.. inlineEvents];
 
-            lock (scheduler.Gate)
-            {
-                return scheduler.Root.Events.All;
-            }
-        }
-    }
+    /// <summary>Names a member that a consumer with the same type would not get.</summary>
+    private static string? LossIn(object message, StepEvent emitted) =>
+        ResultLoss.Between(message, () => DomainEvents.Read(emitted.Message, message.GetType())) is { } loss
+            ? $"MassTransit's JSON does not restore its member {loss.Pointer}; make that a public property of a concrete type, with a public setter or a constructor parameter"
+            : null;
 }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Coordination.Contracts;
 using Microsoft.EntityFrameworkCore;
 
 namespace Coordination.Workers;
@@ -5,6 +7,9 @@ namespace Coordination.Workers;
 // Writes to the application's own database.
 public abstract partial class AgentContext
 {
+    /// <summary>The context type of each transaction of this execution, by key.</summary>
+    private readonly ConcurrentDictionary<string, Type> transactions = new(StringComparer.Ordinal);
+
     /// <summary>
     /// Writes to the application's database exactly once. Each try gets a new <typeparamref name="TDb"/> and a transaction, which also stores a receipt of the
     /// effect. The model needs <see cref="EffectReceiptModelExtensions.AddEffectReceipts"/>. A transient error is retried.
@@ -25,26 +30,43 @@ public abstract partial class AgentContext
     {
         ArgumentNullException.ThrowIfNull(tool);
         ArgumentNullException.ThrowIfNull(write);
+        var session = Session;
         var services =
             ServicesIfAny
             ?? throw new InvalidOperationException($"Set TestAgentContext.Services to a provider that has {typeof(TDb).Name}.");
+        var keyed = tool with { Class = EffectClass.Keyed, KeyGoodFor = TimeSpan.MaxValue };
+        // The key leaves out the context's type, so that renaming it does not repeat a write.
+        if (transactions.GetOrAdd(session.Intent(keyed, args).Key, typeof(TDb)) is var first && first != typeof(TDb))
+        {
+            throw new PermanentFailure(
+                $"The transaction '{tool.Name}' has written to {first.Name}. Give the one on {typeof(TDb).Name} another name.",
+                ReasonCode.IdempotencyConflict
+            );
+        }
+
         return Effect(
-            tool with
-            {
-                Class = EffectClass.Keyed,
-                KeyGoodFor = TimeSpan.MaxValue,
-            },
+            keyed,
             args,
-            (key, token) => EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, token)
+            (key, token) =>
+            {
+                EffectScope.Current!.SavesOwnEvents = true;
+                return EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, token);
+            }
         );
 
-        // What a delegate writes after it has caught the step's suspension must not be committed.
         async Task WriteAsync(TDb db, CancellationToken token)
         {
             await write(db, token);
+            // What a delegate writes after it has caught the step's suspension must not be committed.
             if (Suspension.Signal is { } signal)
             {
                 throw signal;
+            }
+
+            // A try that finds the receipt skips the delegate, so the journal must have its events before the commit.
+            if (session.Scheduler.SaveEvents(session.Scheduler.Current.Scope))
+            {
+                await session.FlushAsync();
             }
         }
     }

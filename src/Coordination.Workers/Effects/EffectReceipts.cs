@@ -45,7 +45,7 @@ internal static class EffectReceipts
             {
                 try
                 {
-                    await CommitAsync(db, key, write, token);
+                    await CommitAsync(db, key, WriteToOwnAsync, token);
                     return null;
                 }
                 catch (Exception error)
@@ -54,6 +54,26 @@ internal static class EffectReceipts
                 }
             });
         failure?.Throw();
+
+        // The agent's context may be in use by a parallel branch, so it is inspected only after a delegate that has left its own untouched.
+        async Task WriteToOwnAsync(TDb own, CancellationToken stop)
+        {
+            var isUsed = false;
+            own.ChangeTracker.Tracked += (_, _) => isUsed = true;
+            await write(own, stop);
+            if (
+                !isUsed
+                && services is IServiceScope
+                && services.GetService<TDb>() is { } injected
+                && injected != own
+                && injected.ChangeTracker.HasChanges()
+            )
+            {
+                throw new PermanentFailure(
+                    $"The agent's injected {typeof(TDb).Name} has unsaved changes, which Transaction does not save. Make them on the context that the delegate receives."
+                );
+            }
+        }
     }
 
     private static async Task CommitAsync<TDb>(TDb db, string key, Func<TDb, CancellationToken, Task> write, CancellationToken token)
@@ -96,6 +116,13 @@ internal static class EffectReceipts
             if (!hasReceipt && error is DbUpdateException && await ExistsAsync())
             {
                 return;
+            }
+
+            if (!hasReceipt && DatabaseErrors.IsMissingTable(error))
+            {
+                throw new PermanentFailure(
+                    $"The database of {typeof(TDb).Name} lacks the table coordination_effect_receipt. Add a migration, and apply it."
+                );
             }
 
             var verdict =

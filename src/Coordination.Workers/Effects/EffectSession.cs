@@ -152,14 +152,6 @@ internal sealed partial class EffectSession
         CallNotes<T>? notes
     )
     {
-        if (typeof(System.Runtime.CompilerServices.ITuple).IsAssignableFrom(typeof(T)))
-        {
-            throw new ArgumentException(
-                $"Effect {intent.Tool.Id} returns a tuple, which JSON does not keep: return a record.",
-                nameof(call)
-            );
-        }
-
         for (var outer = EffectScope.Current; outer is not null; outer = outer.Outer)
         {
             if (outer.Key == intent.Key)
@@ -180,7 +172,6 @@ internal sealed partial class EffectSession
             Legacy?.Fallbacks.ThrowIfTaken(intent, Failures);
             var state = await underWay.JoinAsync(intent, Execute);
             replay.Received(state);
-            Scheduler.TakeEventsOf(intent.Key);
             return await results.OfAsync<T>(intent, state);
         }
         catch (EffectFailure failure) when (StepBackoff.BackoffIn(failure) is not null)

@@ -23,7 +23,7 @@ internal static class ResultSerializer
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            return record with { Detail = $"a {typeof(T).Name} cannot be written as JSON" };
+            return record with { Detail = $"a {typeof(T).Name} cannot be written as JSON{UnwritableMember.Clause(result)}" };
         }
     }
 }

@@ -68,7 +68,19 @@ internal static class AgentValue
     /// <summary>The step's output; fails when it is larger than <see cref="BodyLimits.Most"/>.</summary>
     public static JsonElement Write<T>(T value)
     {
-        var bytes = WholeJson.BytesOf(value);
+        byte[] bytes;
+        try
+        {
+            bytes = WholeJson.BytesOf(value);
+        }
+        catch (Exception error) when (UnwritableMember.IsRefusal(error) && UnwritableMember.Clause(value) is { Length: > 0 } clause)
+        {
+            throw new PermanentFailure(
+                $"The output cannot be written as JSON{clause}. Return plain values without cycles.",
+                ReasonCode.NonRetryable
+            );
+        }
+
         if (bytes.Length > BodyLimits.Most)
         {
             throw new PermanentFailure(

@@ -68,7 +68,7 @@ internal static class FailureClassifier
             HttpRequestException or SocketException => Transient,
             FileNotFoundException or DirectoryNotFoundException or PathTooLongException => Permanent,
             IOException => Transient,
-            DbException database => database.IsTransient ? Transient : Permanent,
+            DbException database => DatabaseErrors.IsTransient(database) ? Transient : Permanent,
             JsonException or ValidationException or ArgumentException or FormatException or UnauthorizedAccessException => Permanent,
             NullReferenceException or InvalidCastException or IndexOutOfRangeException or KeyNotFoundException => Permanent,
             NotSupportedException or NotImplementedException or ArithmeticException => Permanent,

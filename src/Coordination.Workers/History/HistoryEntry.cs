@@ -166,5 +166,9 @@ internal enum AmendmentKind
 /// <summary>The text that one try of a call has published, by name.</summary>
 internal sealed record CallText(string Key, Dictionary<string, string> Texts) : HistoryEntry;
 
-/// <summary>The events of the last try of a call that has returned.</summary>
-internal sealed record CallEvents(string Key, StepEvent[] Events) : HistoryEntry;
+/// <summary>The events that one try of a call has emitted. Those of the last try count if the call succeeds.</summary>
+internal sealed record CallEvents(string Key, StepEvent[] Events) : HistoryEntry
+{
+    /// <summary>The request of the agent's own code that has led to the call. It places the events among the others.</summary>
+    public int Request { get; init; }
+}

@@ -9,6 +9,8 @@ internal sealed class ScopeEvents
 
     public StepEvent[] All => [.. emitted.Select(one => one.Event)];
 
+    public IEnumerable<(int After, StepEvent Event)> Positioned => emitted.Select(one => (one.After, one.Event));
+
     /// <param name="after">The previous request of the emitting flow.</param>
     /// <param name="events">The events.</param>
     /// <param name="isSaved">Whether a checkpoint has them already.</param>

@@ -11,8 +11,8 @@ internal sealed class StepScheduler
     /// <summary>The text that calls published in earlier executions, by key, until this one reaches the call.</summary>
     private readonly Dictionary<string, List<CallText>> earlierText = new(StringComparer.Ordinal);
 
-    /// <summary>The events of calls by key, until their callers take them over.</summary>
-    private readonly Dictionary<string, StepEvent[]> callEvents = new(StringComparer.Ordinal);
+    /// <summary>The events that the last try of each call has emitted, by key.</summary>
+    private readonly Dictionary<string, CallEvents> callEvents = new(StringComparer.Ordinal);
 
     public StepScheduler(SchedulerSettings settings, IEnumerable<HistoryEntry> recorded)
     {
@@ -26,7 +26,7 @@ internal sealed class StepScheduler
             }
             else if (entry is CallEvents call)
             {
-                callEvents[call.Key] = call.Events;
+                callEvents[call.Key] = call;
             }
         }
 
@@ -139,22 +139,18 @@ internal sealed class StepScheduler
 
         try
         {
-            var result = await scope.RunAsync(body);
-            lock (Gate)
-            {
-                if (scope.Events.All is var events && (events.Length > 0 || callEvents.ContainsKey(effect.Key)))
-                {
-                    Append(new CallEvents(effect.Key, callEvents[effect.Key] = events));
-                }
-            }
-
-            return result;
+            return await scope.RunAsync(body);
         }
         finally
         {
             lock (Gate)
             {
                 bodies.Remove(caller.Call!);
+                if (!effect.SavesOwnEvents)
+                {
+                    SaveEvents(scope);
+                }
+
                 if (effect.SuspendedBy is null && scope.Text.OfCall() is { } texts)
                 {
                     Append(new CallText(effect.Key, texts));
@@ -198,14 +194,50 @@ internal sealed class StepScheduler
         }
     }
 
-    /// <summary>Passes the events of a call that has succeeded, in this execution or an earlier one, to the scope that requested it.</summary>
-    public void TakeEventsOf(string key)
+    /// <summary>Adds the events of a call's try to the history, in place of those of earlier tries. Returns whether the history has changed.</summary>
+    public bool SaveEvents(ScopeScheduler scope)
     {
-        var flow = Current;
         lock (Gate)
         {
-            flow.Scope.Events.Add(flow.After, callEvents.Remove(key, out var events) ? events : []);
+            var events = scope.Events.All;
+            if (events.Length == 0 && !callEvents.ContainsKey(scope.Key!))
+            {
+                return false;
+            }
+
+            var caller = scope.Caller!;
+            while (caller.Scope != Root)
+            {
+                caller = caller.Scope.Caller!;
+            }
+
+            Append(callEvents[scope.Key!] = new CallEvents(scope.Key!, events) { Request = caller.Call!.Request.Number });
+            return true;
         }
+    }
+
+    /// <summary>
+    /// Returns the events of the agent's own code, of the calls that have succeeded, and of the calls around the caller. A call's events count whether or not
+    /// this execution has reached it, and whatever has become of the call that encloses it.
+    /// </summary>
+    public StepEvent[] Events(Func<string, bool> hasSucceeded)
+    {
+        List<(int After, StepEvent Event)> own;
+        List<CallEvents> calls;
+        List<StepEvent> pending = [];
+        lock (Gate)
+        {
+            (own, calls) = ([.. Root.Events.Positioned], [.. callEvents.Values]);
+            for (var scope = Current.Scope; scope != Root; scope = scope.Caller!.Scope)
+            {
+                pending.AddRange(scope.Events.All);
+            }
+        }
+
+        var ofCalls = calls
+            .Where(call => hasSucceeded(call.Key))
+            .SelectMany(call => call.Events.Select(one => (After: call.Request, Event: one)));
+        return [.. ofCalls.Concat(own).OrderBy(one => one.After).Select(one => one.Event), .. pending];
     }
 
     private void WakeAll()

@@ -72,7 +72,15 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
     {
         var typed = ReadInput(input, context.ValidatesNestedInput ? ReadRules.WholeGraph : ReadRules.Strict);
         var agent = Resolve(services);
-        return AgentValue.Write(await agent.ExecuteAsync(typed, context, cancellationToken));
+        var output = await agent.ExecuteAsync(typed, context, cancellationToken);
+        var json = AgentValue.Write(output);
+        // The caller may not need the member, so only strict replay refuses the output.
+        if (context.SessionIfAny?.Scheduler.Settings is { } replay && ResultLoss.Unwritten(output)?.DescribeInOutput() is { } loss)
+        {
+            replay.ReportDivergence(replay.IsStrict ? throw new PermanentFailure(loss, ReasonCode.ContractInvalid) : loss);
+        }
+
+        return json;
     }
 
     public override async Task CompensateAsync(

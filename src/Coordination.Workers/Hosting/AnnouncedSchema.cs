@@ -15,13 +15,21 @@ internal static class AnnouncedSchema
     private const int MostDepth = 28;
     private const int MostBytes = 32 * 1024;
 
+    /// <summary>Workers read and write public fields too.</summary>
+    private static readonly JsonSerializerOptions WithFields = new(AgentJson.Options)
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { MemberAccess.AddFields } },
+    };
+
     /// <summary>Returns null if the type has no schema that fits an announcement. The agent works without one.</summary>
-    public static JsonElement? Of(Type type, bool isInput)
+    public static JsonElement? Of(Type type, bool isInput) => Of(type, isInput, WithFields) ?? Of(type, isInput, AgentJson.Options);
+
+    private static JsonElement? Of(Type type, bool isInput, JsonSerializerOptions options)
     {
         try
         {
             var json = JsonSerializer.SerializeToUtf8Bytes(
-                AgentJson.Options.GetJsonSchemaAsNode(
+                options.GetJsonSchemaAsNode(
                     type,
                     new JsonSchemaExporterOptions { TransformSchemaNode = (context, schema) => Annotate(context, schema, isInput) }
                 ),

@@ -44,6 +44,9 @@ internal sealed class EffectScope
     /// <summary>Null if the call may be repeated.</summary>
     public ResentRequests? Resends { get; init; }
 
+    /// <summary>Whether the call records its events before it acts, so that the end of a later try must not replace them.</summary>
+    public bool SavesOwnEvents { get; set; }
+
     /// <summary>Whether a request of the call has got a successful HTTP status.</summary>
     public bool WasAnswered { get; set; }
 

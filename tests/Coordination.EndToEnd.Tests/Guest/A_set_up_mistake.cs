@@ -1,3 +1,6 @@
+using Coordination.Contracts.V1;
+using Coordination.EndToEnd.Tests.CommonDay;
+using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -69,6 +72,83 @@ public sealed class A_set_up_mistake
             ? run.Problems!.Value.EnumerateArray().Select(one => one.GetProperty("message").GetString()!)
             : service.Lines;
         reports.ShouldContain(report => report.Contains(problem));
+    }
+
+    [Theory]
+    [InlineData(false, "echo.v1", "AddConsensus()")]
+    [InlineData(true, "echo.v1", "no policy 'refunds'")]
+    [InlineData(true, "echo.v2", "the contract 'echo.v2'")]
+    public async Task In_a_ballot_or_a_contract_is_logged(bool hasConsensus, string contract, string hint)
+    {
+        await using var service = new Service();
+        service.AddCoordination(backbone => (hasConsensus ? backbone.AddConsensus(_ => { }) : backbone).AddRuns());
+        service.Services.AddAgent<Echo>("echo", agent => agent.Contract = "echo.v1");
+        await service.StartAsync();
+        var ballot = new DecisionPlan
+        {
+            Policy = "refunds",
+            Question = "Pay?",
+            Allow = "yes",
+            Others = ["no"],
+        };
+
+        await service.Runs.SubmitAsync(
+            Plan.Named("one").Step("one", "echo", new Claim("a"), decision: ballot, contract: contract),
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+        await Eventually.Until(
+            () => service.Lines.Any(line => line.Contains(hint)),
+            Fleet.Soon,
+            hint,
+            TestContext.Current.CancellationToken
+        );
+    }
+
+    [Fact]
+    public async Task Is_not_assumed_for_a_public_field()
+    {
+        await using var service = new Service();
+        service.AddCoordination(backbone => backbone.AddRuns(runs => runs.StrictSchemas = true));
+        service.Services.AddAgent<Splitter>("splitter");
+        await service.StartAsync();
+        var wiring = new Dictionary<string, string>(StringComparer.Ordinal) { ["item2"] = "one#/item2" };
+
+        var run = await service.RunAsync(Plan.Named("two").Step("one", "splitter", (1, 2)).Step("two", "splitter", inputFrom: wiring));
+
+        run.Status.ShouldBe("completed", run.Problems?.ToString());
+    }
+
+    [Theory]
+    [InlineData(false, "completed")]
+    [InlineData(true, "failed")]
+    public async Task In_an_output_s_type_names_the_member_that_is_lost(bool isStrict, string status)
+    {
+        await using var service = new Service();
+        service.AddCoordination();
+        service.Services.AddAgent<Narrowing>("narrowing", agent => agent.StrictReplay = isStrict);
+        await service.StartAsync();
+
+        var run = await service.RunAsync(Plan.Named("one").Step("one", "narrowing", new Claim("a")));
+
+        run.Status.ShouldBe(status);
+        service.Lines.Append(run.Detail ?? "").ShouldContain(line => line.Contains("/brand"));
+    }
+
+    public record Payment(int Cents);
+
+    private sealed record CardPayment(int Cents, string Brand) : Payment(Cents);
+
+    private sealed class Narrowing : IAgent<Claim, Payment>
+    {
+        public Task<Payment> ExecuteAsync(Claim input, AgentContext context, CancellationToken cancellationToken) =>
+            Task.FromResult<Payment>(new CardPayment(5, "visa"));
+    }
+
+    private sealed class Splitter : IAgent<(int, int), (int, int)>
+    {
+        public Task<(int, int)> ExecuteAsync((int, int) input, AgentContext context, CancellationToken cancellationToken) =>
+            Task.FromResult(input);
     }
 
     private sealed class Echo : IAgent<Claim, Claim>

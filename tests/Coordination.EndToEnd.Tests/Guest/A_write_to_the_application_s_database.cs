@@ -48,11 +48,44 @@ public sealed class A_write_to_the_application_s_database
         (run.Status, rows).ShouldBe((status, expected));
     }
 
+    [Theory]
+    [InlineData("other-context", "none", "another name")]
+    [InlineData("injected", "none", "unsaved changes")]
+    [InlineData("a", "no-table", "Add a migration")]
+    public async Task That_cannot_be_made_names_the_remedy(string mistake, string fault, string remedy) =>
+        (await BookAsync("mistaken", fault, mistake)).Run.Detail.ShouldNotBeNull().ShouldContain(remedy);
+
+    [Fact]
+    public async Task Keeps_its_event_if_only_the_receipt_tells_of_the_commit()
+    {
+        var (database, options) = (await (await TestServers.Postgres(Ct)).NewDatabaseAsync(ct: Ct), new ServiceCollection());
+        await using var services = options
+            .AddDbContext<Ledger>(ledger => ledger.UseNpgsql(database).AddInterceptors(new LostCommit("lost-commit")))
+            .BuildServiceProvider();
+        await using (var check = new Ledger(new DbContextOptionsBuilder<Ledger>().UseNpgsql(database).Options))
+            await check.Database.EnsureCreatedAsync(Ct);
+        var context = new TestAgentContext { Services = services };
+
+        await context.Transaction<Ledger>(
+            "book",
+            null,
+            async (db, token) =>
+            {
+                await db.AddAsync(new Payout { Claim = "a" }, token);
+                context.Emit(new ClaimPaid("a", 1));
+            }
+        );
+
+        context.Emitted<ClaimPaid>().ShouldBe([new ClaimPaid("a", 1)]);
+    }
+
     private static async Task<(RunInfo Run, int Rows)> BookAsync(string agent, string fault, string id)
     {
         var database = await (await TestServers.Postgres(Ct)).NewDatabaseAsync(ct: Ct);
         await using var check = new Ledger(new DbContextOptionsBuilder<Ledger>().UseNpgsql(database).Options);
         await check.Database.EnsureCreatedAsync(Ct);
+        if (fault == "no-table")
+            await check.Database.ExecuteSqlRawAsync("DROP TABLE coordination_effect_receipt", Ct);
         await using var service = new Service();
         IInterceptor[] faults = [new FailingInsert(fault), new LostCommit(fault)];
         service.AddCoordination();
@@ -60,6 +93,7 @@ public sealed class A_write_to_the_application_s_database
         service
             .Services.AddAgent<Bookkeeper>("transaction")
             .AddAgent<InjectedBookkeeper>("injected")
+            .AddAgent<MistakenBookkeeper>("mistaken")
             .AddAgent<CarelessBookkeeper>("careless");
         await service.StartAsync();
 
@@ -178,6 +212,20 @@ public sealed class A_write_to_the_application_s_database
                 if (claim.Id == "suspension" && !mishap.IsCompletedSuccessfully)
                     db.Add(new Payout { Claim = "caught" });
             }
+        }
+    }
+
+    private sealed class MistakenBookkeeper(Ledger injected) : IAgent<Claim, Claim>
+    {
+        public async Task<Claim> ExecuteAsync(Claim claim, AgentContext context, CancellationToken cancellationToken)
+        {
+            await context.Transaction<Ledger>(
+                "book",
+                claim,
+                async (db, token) => await (claim.Id == "injected" ? injected : db).AddAsync(new Payout { Claim = "a" }, token)
+            );
+            await context.Transaction<DbContext>("book", claim, (_, _) => Task.CompletedTask);
+            return claim;
         }
     }
 }

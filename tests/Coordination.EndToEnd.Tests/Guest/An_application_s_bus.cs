@@ -94,6 +94,24 @@ public sealed class An_application_s_bus
         error.ShouldContain("context.Emit");
     }
 
+    [Fact]
+    public async Task That_is_missing_is_named_when_an_embedded_agent_emits_an_event()
+    {
+        await using var service = new Service();
+        service.AddCoordination();
+        service.Services.AddAgent<Emitter>("emitter");
+        await service.StartAsync();
+
+        await service.RunAsync(Plan.Named("pay").Step("pay", "emitter", new Claim("paid", 7)));
+
+        await Eventually.Until(
+            () => service.Lines.Any(line => line.Contains("AddMassTransit")),
+            Fleet.Soon,
+            "the warning",
+            TestContext.Current.CancellationToken
+        );
+    }
+
     private void AddBus(IServiceCollection services) =>
         services
             .AddSingleton(consumed)

@@ -1,6 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Npgsql;
 
 namespace Coordination.EndToEnd.Tests.Guest;
@@ -39,6 +40,20 @@ public sealed class An_application_s_data_source
         (await service.Runs.GetAgentTypesAsync(Ct)).ShouldBeEmpty();
 
         service.Lines.ShouldHaveSingleItem().ShouldContain(DatabaseOf(adopted));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task That_is_added_later_and_only_if_none_exists_needs_isolation(bool isolate)
+    {
+        var (store, ledger) = (await NewStoreAsync(), await (await TestServers.Postgres(Ct)).NewDatabaseAsync(ct: Ct));
+        await using var service = new Service();
+        service.Services.AddCoordinationClient(store, isolate).TryAddSingleton(_ => NpgsqlDataSource.Create(ledger));
+
+        (await service.Runs.GetAgentTypesAsync(Ct)).ShouldBeEmpty();
+
+        DatabaseOf(service.Get<NpgsqlDataSource>().ConnectionString).ShouldBe(DatabaseOf(isolate ? ledger : store));
     }
 
     private static string DatabaseOf(string connection) => new NpgsqlConnectionStringBuilder(connection).Database!;

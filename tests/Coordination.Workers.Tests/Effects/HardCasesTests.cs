@@ -173,18 +173,6 @@ public sealed class The_hard_cases_of_effects
     }
 
     [Fact]
-    public async Task A_tuple_which_JSON_would_lose_is_refused_before_the_call()
-    {
-        var context = new TestAgentContext();
-        var calls = 0;
-        var refused = await Should.ThrowAsync<ArgumentException>(
-            context.Effect("charge", EffectClass.Keyed, new { order = 1 }, (_, _) => Task.FromResult(("r-1", ++calls)))
-        );
-        refused.Message.ShouldContain("record");
-        calls.ShouldBe(0);
-    }
-
-    [Fact]
     public async Task An_object_comes_back_at_all()
     {
         var context = new TestAgentContext();
