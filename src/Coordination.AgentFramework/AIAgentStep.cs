@@ -46,8 +46,8 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         var session = input.Session is { ValueKind: JsonValueKind.Object } stored
             ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
             : await agent.CreateSessionAsync(cancellationToken);
-        var response = await RunAsync(new ChatMessage(ChatRole.User, input.Prompt));
-        while (RequestsIn(response) is { Count: > 0 } requests)
+        var turn = await RunAsync(new ChatMessage(ChatRole.User, input.Prompt));
+        while (turn.Requests is { Count: > 0 } requests)
         {
             var decisions = new ChatMessage { Role = ChatRole.User };
             foreach (var request in requests)
@@ -55,35 +55,44 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
                 decisions.Contents.Add(request.CreateResponse(await IsApprovedAsync(request, context)));
             }
 
-            response = await RunAsync(decisions);
+            turn = await RunAsync(decisions);
         }
 
         return new AIAgentReply
         {
-            Text = response.Text,
+            Text = turn.Text,
             Session = await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken),
         };
 
-        async Task<AgentResponse> RunAsync(ChatMessage message)
+        async Task<AgentTurn> RunAsync(ChatMessage message)
         {
-            if (factory.PublishAs is not { } name)
+            // Only a workflow's stream has its exceptions.
+            var isWorkflow = AgentTurn.IsWorkflow(session);
+            if (factory.PublishAs is null && !isWorkflow)
             {
-                return await agent.RunAsync(message, session, cancellationToken: cancellationToken);
+                return AgentTurn.Of(await agent.RunAsync(message, session, cancellationToken: cancellationToken));
             }
 
             List<AgentResponseUpdate> updates = [];
             await foreach (var update in agent.RunStreamingAsync(message, session, cancellationToken: cancellationToken))
             {
-                context.Publish(update.Text, name);
+                if (factory.PublishAs is { } name)
+                {
+                    context.Publish(update.Text, name);
+                }
+
                 updates.Add(update);
             }
 
-            return updates.ToAgentResponse();
+            return isWorkflow
+                ? AgentTurn.OfWorkflow(
+                    updates,
+                    prefersOutputs: factory.PublishAs is null,
+                    isLegacy: context.SessionIfAny?.Legacy is not null
+                )
+                : AgentTurn.Of(updates.ToAgentResponse());
         }
     }
-
-    private static List<ToolApprovalRequestContent> RequestsIn(AgentResponse response) =>
-        [.. response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>()];
 
 #pragma warning disable MEAI001 // RequiresConfirmation is the only sign that a call merely shares its turn with one that needs approval.
     private static async Task<bool> IsApprovedAsync(ToolApprovalRequestContent request, AgentContext context) =>

@@ -19,6 +19,8 @@ public sealed class Access_to_the_server(EmbeddedServer server)
         response.StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
         var metadata = JsonNode.Parse(await RawClient.Http.GetStringAsync($"{response.Headers.WwwAuthenticate}".Split('"')[1], Token))!;
         ($"{metadata["resource"]}", $"{metadata["authorization_servers"]![0]}").ShouldBe((server.Url, server.Issuer.Url));
+        $"{metadata["scopes_supported"]![0]}".ShouldBe("api://agents/run");
+        $"{response.Headers.WwwAuthenticate}".ShouldEndWith("scope=\"api://agents/run\"");
     }
 
     [Fact]

@@ -35,6 +35,7 @@ public sealed class EmbeddedServer : IAsyncLifetime
             mcp.ToolsFile = tools;
             mcp.Authority = authority;
             mcp.Address = address;
+            mcp.Scopes.Add("api://agents/run");
             mcp.TenantsOf = user => user.FindAll("tenants").Select(claim => claim.Value);
         });
         var app = builder.Build();

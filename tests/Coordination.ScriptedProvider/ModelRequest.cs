@@ -7,6 +7,8 @@ public enum WireFormat
     OpenAIChat,
     OpenAIResponses,
     Anthropic,
+    Gemini,
+    Ollama,
 }
 
 /// <summary>A request as it arrived, and its conversation in terms that are the same for all formats.</summary>
@@ -18,6 +20,8 @@ public sealed record ModelRequest(WireFormat Format, string Body, IReadOnlyDicti
 
     /// <summary>Why the provider refused the request. A script sees only accepted requests.</summary>
     public Refusal? Refusal { get; init; }
+
+    public bool IsStreamed { get; init; }
 
     public string Model { get; init; } = "";
 

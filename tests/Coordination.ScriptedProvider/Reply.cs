@@ -9,6 +9,17 @@ public sealed record Reply
 
     public Usage Usage { get; init; } = new(Input: 100, Output: 20);
 
+    public UsageReport Report { get; init; }
+
+    /// <summary>The service tier that answers, in the OpenAI formats and Anthropic's.</summary>
+    public string? ServiceTier { get; init; }
+
+    /// <summary>
+    /// Sends <see cref="Failure"/> with HTTP 200: as a failed response, as a gateway's error body, or as the last event of a stream.
+    /// https://openrouter.ai/docs/api-reference/errors, https://docs.anthropic.com/en/docs/build-with-claude/streaming#error-events
+    /// </summary>
+    public bool FailsInsideSuccess { get; init; }
+
     /// <summary>The name of the answering model, such as a dated version. By default, the requested name.</summary>
     public string? Model { get; init; }
 
@@ -39,6 +50,21 @@ public sealed record Reply
     public static Reply Error(ProviderError error, TimeSpan? retryAfter = null) => new() { Failure = error, RetryAfter = retryAfter };
 }
 
+/// <summary>How a compatible server of Chat Completions reports usage. The bill is the same in every case.</summary>
+public enum UsageReport
+{
+    Standard,
+
+    /// <summary>The output lacks reasoning, and the total has it. https://github.com/UKGovernmentBEIS/inspect_ai/issues/5528</summary>
+    ReasoningApart,
+
+    /// <summary>Every chunk of a stream repeats the usage so far. https://github.com/ogx-ai/ogx/issues/5122</summary>
+    Cumulative,
+
+    /// <summary>All counts are zero, as a gateway reports a stream that it has not metered. https://github.com/ding113/claude-code-hub/issues/1165</summary>
+    Zeros,
+}
+
 /// <summary>How a stream fails after its HTTP 200.</summary>
 public enum StreamFault
 {
@@ -63,8 +89,11 @@ public enum Finish
     /// <summary>The model declined. The reply's text is its explanation.</summary>
     Refused,
 
-    /// <summary>A content filter ended the answer. Anthropic reports this as a refusal.</summary>
+    /// <summary>A content filter ended the answer. Anthropic reports this as a refusal, and Gemini without content as a blocked prompt.</summary>
     Filtered,
+
+    /// <summary>Gemini could not produce a tool call. https://ai.google.dev/api/generate-content#FinishReason</summary>
+    MalformedCall,
 }
 
 /// <summary>An HTTP error. Each provider has its own status and body for it.</summary>
@@ -72,6 +101,15 @@ public enum ProviderError
 {
     /// <summary>OpenAI: 429 insufficient_quota. Anthropic: 400, "credit balance is too low".</summary>
     QuotaExhausted,
+
+    /// <summary>
+    /// OpenAI: 429 credit_balance_exhausted (https://github.com/promptfoo/promptfoo/issues/10855). Anthropic: 400, "specified API usage limits"
+    /// (https://github.com/anthropics/claude-code/issues/38035). Gemini: 429, "spending cap" (https://github.com/openclaw/openclaw/issues/80451).
+    /// </summary>
+    SpendingLimit,
+
+    /// <summary>402, from gateways. https://api-docs.deepseek.com/quick_start/error_codes</summary>
+    PaymentRequired,
 
     /// <summary>429.</summary>
     RateLimited,
@@ -94,10 +132,13 @@ public sealed record Usage(int Input, int Output)
 {
     public int CachedInput { get; init; }
 
-    /// <summary>Input tokens written to the cache. Only Anthropic reports them.</summary>
+    /// <summary>Input tokens written to the cache. OpenAI reports them too: https://github.com/pydantic/genai-prices/pull/463</summary>
     public int CacheCreation { get; init; }
 
-    /// <summary>Output tokens spent on reasoning. Only the OpenAI formats report them here.</summary>
+    /// <summary>The part of them in Anthropic's one-hour cache. https://docs.anthropic.com/en/docs/build-with-claude/prompt-caching</summary>
+    public int HourCacheCreation { get; init; }
+
+    /// <summary>Output tokens spent on reasoning. Gemini reports them apart: https://github.com/crewAIInc/crewAI/pull/5699</summary>
     public int Reasoning { get; init; }
 }
 

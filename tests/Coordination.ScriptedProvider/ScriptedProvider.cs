@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Testing.Providers.Wire;
@@ -11,7 +13,18 @@ namespace Coordination.Testing.Providers;
 public sealed class ScriptedProvider : IAsyncDisposable
 {
     private readonly Func<ModelRequest, CancellationToken, Task<Reply>> script;
-    private readonly IWire[] wires = [new ChatWire(), new ResponsesWire(), new AnthropicWire()];
+    private readonly IWire[] wires =
+    [
+        new ChatWire(),
+        new ResponsesWire(),
+        new AnthropicWire(),
+        new GeminiWire(),
+        new OllamaWire(),
+        new EmbeddingsWire(WireFormat.OpenAIChat, "/embeddings"),
+        new EmbeddingsWire(WireFormat.Gemini, ":batchEmbedContents"),
+        new EmbeddingsWire(WireFormat.Ollama, "/api/embed"),
+    ];
+    private readonly ConcurrentQueue<decimal> charges = new();
     private readonly ConcurrentQueue<ModelRequest> requests = new();
     private readonly ConcurrentQueue<Exception> scriptErrors = new();
     private readonly ConcurrentQueue<HttpClient> connections = new();
@@ -23,7 +36,13 @@ public sealed class ScriptedProvider : IAsyncDisposable
         server = new LoopbackServer(ServeAsync);
     }
 
-    /// <summary>The base address for either SDK. The OpenAI routes answer with and without /v1.</summary>
+    /// <summary>The formats whose SDKs this project references, and for which <see cref="Client"/> makes a client.</summary>
+    public static WireFormat[] Formats => [WireFormat.OpenAIChat, WireFormat.OpenAIResponses, WireFormat.Anthropic];
+
+    /// <summary>What the answers so far cost by the <see cref="Tariff"/>, in US dollars, whatever usage they reported.</summary>
+    public decimal Bill => charges.Sum();
+
+    /// <summary>The base address for every SDK. The OpenAI routes answer with and without /v1.</summary>
     public Uri Endpoint => server.Endpoint;
 
     /// <summary>Every request in order of arrival, including refused ones and those that the script has yet to answer.</summary>
@@ -44,14 +63,7 @@ public sealed class ScriptedProvider : IAsyncDisposable
     public IChatClient Client(WireFormat format, string? model = null, ClientSettings? settings = null)
     {
         settings ??= new();
-        HttpMessageHandler handler = new SocketsHttpHandler { UseProxy = false };
-        if (settings.Handler is { } outer)
-        {
-            outer.InnerHandler = handler;
-            handler = outer;
-        }
-        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        connections.Enqueue(http);
+        var http = Connect(settings.Handler);
         return SdkClients.Create(
             format,
             model ?? (format == WireFormat.Anthropic ? "claude-sonnet-4-5" : "gpt-4.1"),
@@ -61,11 +73,28 @@ public sealed class ScriptedProvider : IAsyncDisposable
         );
     }
 
+    /// <summary>An HTTP client that reaches this provider under any host name, and nothing else. The provider disposes it.</summary>
+    public HttpClient Connect(DelegatingHandler? outer)
+    {
+        var sockets = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, token) => OpenAsync(token) };
+        outer?.InnerHandler = sockets;
+        var http = new HttpClient(outer ?? (HttpMessageHandler)sockets) { Timeout = Timeout.InfiniteTimeSpan };
+        connections.Enqueue(http);
+        return http;
+    }
+
     public async ValueTask DisposeAsync()
     {
         await server.DisposeAsync();
         while (connections.TryDequeue(out var http))
             http.Dispose();
+    }
+
+    private async ValueTask<Stream> OpenAsync(CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(IPAddress.Loopback, Endpoint.Port, cancellationToken);
+        return new NetworkStream(socket, ownsSocket: true);
     }
 
     private async Task ServeAsync(HttpContext context)
@@ -82,11 +111,11 @@ public sealed class ScriptedProvider : IAsyncDisposable
 
         using var reader = new StreamReader(context.Request.Body);
         var headers = context.Request.Headers.ToDictionary(h => h.Key, h => h.Value.ToString(), StringComparer.OrdinalIgnoreCase);
-        var request = Read(wire, new ModelRequest(wire.Format, await reader.ReadToEndAsync(context.RequestAborted), headers));
+        var request = Read(wire, new ModelRequest(wire.Format, await reader.ReadToEndAsync(context.RequestAborted), headers), path);
         requests.Enqueue(request);
 
         var (status, body, reply) = request.Refusal is { } refusal ? Error(wire, refusal) : await AnswerAsync(wire, request, context);
-        if (reply is not null && request.Json.Flag("stream") is true)
+        if (reply is not null && request.IsStreamed)
         {
             await EventStream.SendAsync(context, request, body, reply);
             return;
@@ -102,9 +131,14 @@ public sealed class ScriptedProvider : IAsyncDisposable
         try
         {
             var reply = await script(request, context.RequestAborted);
-            if (reply.RetryAfter is { } wait)
+            if (reply.RetryAfter is { } wait && wire.Format != WireFormat.Gemini)
                 context.Response.Headers.RetryAfter = $"{Math.Ceiling(wait.TotalSeconds)}";
-            return reply.Failure is { } failure ? Error(wire, Errors.Of(failure, request)) : (200, wire.Write(request, reply), reply);
+            if (reply.Failure is { } failure && Errors.Of(failure, request) is var error)
+                return reply.FailsInsideSuccess
+                    ? (200, Errors.InsideSuccess(request, error), reply)
+                    : (error.Status, Errors.Body(wire.Format, error, reply.RetryAfter), null);
+            charges.Enqueue(Tariff.Of(reply));
+            return (200, wire.Write(request, reply), reply);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !context.RequestAborted.IsCancellationRequested)
         {
@@ -113,7 +147,7 @@ public sealed class ScriptedProvider : IAsyncDisposable
         }
     }
 
-    private static ModelRequest Read(IWire wire, ModelRequest request)
+    private static ModelRequest Read(IWire wire, ModelRequest request, string path)
     {
         JsonObject? body;
         try
@@ -127,7 +161,16 @@ public sealed class ScriptedProvider : IAsyncDisposable
         if (body is null)
             return request with { Refusal = new("json", "The request body is not a JSON object.") };
 
-        return wire.Read(request with { Model = body.Text("model") ?? "" }, body);
+        // Gemini has the model and the method in the path.
+        var model = body.Text("model") ?? path.Split('/')[^1].Split(':')[0];
+        return wire.Read(
+            request with
+            {
+                Model = model,
+                IsStreamed = body.Flag("stream") is true || path.Contains(":stream", StringComparison.Ordinal),
+            },
+            body
+        );
     }
 
     private static (int Status, JsonNode Body, Reply? Reply) Error(IWire wire, Refusal error) =>

@@ -205,7 +205,7 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
                 new Statement(
                     $"""
                     SELECT CAST(coalesce(sum(coalesce(usd, charged_usd)), 0) AS bigint), CAST(coalesce(sum(coalesce(tokens, charged_tokens)), 0) AS bigint),
-                      count(*) - count(coalesce(usd, charged_usd))
+                      count(CASE WHEN coalesce(usd, charged_usd) IS NULL OR accuracy = 'at-least' THEN 1 END)
                     FROM {sql.Table("spend")} WHERE settled AND at >= @start AND at < @end AND {sql.AnyOf("agent_type", "@types")}
                     """,
                     ("start", budget.PeriodStart, ColumnKind.Time),

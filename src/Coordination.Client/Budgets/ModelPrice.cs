@@ -11,6 +11,18 @@ public sealed record ModelPrice(long InputPerMillion, long OutputPerMillion)
     /// <summary>The price of a million input tokens that the provider writes to its prompt cache. If null, they cost <see cref="InputPerMillion"/>.</summary>
     public long? CacheWritePerMillion { get; init; }
 
+    /// <summary>The price of a million input tokens that the provider writes to a cache that lasts an hour.</summary>
+    public long? HourCacheWritePerMillion { get; init; }
+
+    /// <summary>The fee for a thousand web searches that the provider runs: $10 per thousand is 10,000,000.</summary>
+    public long? WebSearchPerThousand { get; init; }
+
+    /// <summary>The rates of a call that the provider has answered in its service tier <c>priority</c>.</summary>
+    public ModelPrice? Priority { get; init; }
+
+    /// <summary>The rates of a call that the provider has answered in its service tier <c>flex</c>.</summary>
+    public ModelPrice? Flex { get; init; }
+
     /// <summary>The price of a whole call whose prompt is longer than a threshold. It may have a further tier itself.</summary>
     public LongContextPrice? LongContext { get; init; }
 
@@ -34,14 +46,23 @@ public sealed record ModelPrice(long InputPerMillion, long OutputPerMillion)
 
     /// <summary>What is wrong with this price; null if it is valid.</summary>
     internal string? Problem =>
-        new[] { InputPerMillion, OutputPerMillion, CachedInputPerMillion, CacheWritePerMillion }.Any(one =>
-            one is < 0 or > 1_000_000_000_000
-        )
+        new[]
+        {
+            InputPerMillion,
+            OutputPerMillion,
+            CachedInputPerMillion,
+            CacheWritePerMillion,
+            HourCacheWritePerMillion,
+            WebSearchPerThousand,
+        }.Any(one => one is < 0 or > 1_000_000_000_000)
             ? "a price must be from $0 to $1,000,000 per million tokens"
         : MaxOutputTokens is < 1 ? "the longest output must be at least 1 token"
         : LongContext is { AboveInputTokens: < 1 } or { Price: null }
             ? "a long-context tier needs a price and a threshold of at least 1 token"
-        : LongContext?.Price.Problem;
+        : LongContext?.Price.Problem ?? Priority?.Problem ?? Flex?.Problem;
+
+    /// <summary>Returns the rates for a prompt of this many tokens.</summary>
+    internal ModelPrice For(long input) => LongContext is { } tier && input > tier.AboveInputTokens ? tier.Price.For(input) : this;
 
     /// <param name="input">All input tokens, including those read from and written to the cache.</param>
     /// <param name="cached">The part of them that came from the cache.</param>

@@ -3,18 +3,18 @@ using System.Globalization;
 namespace Coordination.Workers;
 
 /// <summary>A sum over paid calls.</summary>
-/// <param name="MicroUsd">The known cost in millionths of a US dollar. It lacks the <paramref name="UnknownCalls"/>.</param>
+/// <param name="MicroUsd">The known cost in millionths of a US dollar. It lacks what is unknown of the <paramref name="UnknownCalls"/>.</param>
 /// <param name="Tokens">Input and output tokens together.</param>
 /// <param name="Calls">The number of calls.</param>
-/// <param name="UnknownCalls">Calls whose cost is unknown, because their model has no price or their usage was not reported.</param>
-/// <param name="EstimatedCalls">Calls that count with the estimate that a budget was charged, because their usage is unknown.</param>
+/// <param name="UnknownCalls">Calls whose cost is unknown, wholly or in part, because a price is missing or their usage was not reported.</param>
+/// <param name="EstimatedCalls">Calls whose cost is approximate, such as those without usage, which count with the estimate that a budget was charged.</param>
 public sealed record Spend(long MicroUsd, long Tokens, long Calls, long UnknownCalls, long EstimatedCalls)
 {
     /// <summary>The sum of no calls.</summary>
     public static Spend None { get; } = new(0, 0, 0, 0, 0);
 
     /// <summary>The known cost in US dollars; null if the cost of no call is known.</summary>
-    public decimal? Usd => Calls > 0 && UnknownCalls == Calls ? null : Money.Usd(MicroUsd);
+    public decimal? Usd => Calls > 0 && UnknownCalls == Calls && MicroUsd == 0 ? null : Money.Usd(MicroUsd);
 
     /// <summary>Whether the real cost is higher by an unknown amount.</summary>
     public bool IsPartial => UnknownCalls > 0;
@@ -54,7 +54,8 @@ public sealed record RunCost(Spend Own, Spend Total)
                   SELECT printf('%d %d %d %d %d %d %d %d %d %d', sum(own * usd), sum(own * tokens), sum(own), sum(own * unknown), sum(own * estimated),
                     sum(usd), sum(tokens), count(*), sum(unknown), sum(estimated))
                   FROM (SELECT own, coalesce(s.usd, s.charged_usd) AS usd, coalesce(s.tokens, s.charged_tokens) AS tokens,
-                      coalesce(s.usd, s.charged_usd) IS NULL AS unknown, s.usd IS NULL AND s.charged_usd IS NOT NULL AS estimated
+                      coalesce(s.usd, s.charged_usd) IS NULL OR s.accuracy IS 'at-least' AS unknown,
+                      (s.usd IS NULL AND s.charged_usd IS NOT NULL) OR s.accuracy IS 'about' AS estimated
                     FROM tree CROSS JOIN spend s ON s.run_id = tree.id AND s.state = 'ended'))
                 """;
 

@@ -51,9 +51,12 @@ internal sealed partial class AnsweringModels(IUnitOfWorkFactory units, TimeProv
         // A client that names neither model nor provider cannot be told from any other.
         var scopes = requests.Select(requested => requested is null ? StopScopes.Tool(StopScopes.Models) : StopScopes.Model(requested));
         // A worker of another team, or one that starts later, may find no such response in the journal.
-        return Dated().Match(name) is { Success: true } dated ? scopes.Append(StopScopes.Model(dated.Groups["model"].Value)) : scopes;
+        return Undated(name) is { } undated ? scopes.Append(StopScopes.Model(undated)) : scopes;
     }
 
-    [GeneratedRegex(@"^(?<model>.+)-\d{4}-?\d{2}-?\d{2}$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
+    /// <summary>Returns a model's name without the date of its version; null if it has none.</summary>
+    public static string? Undated(string name) => Dated().Match(name) is { Success: true } dated ? dated.Groups["model"].Value : null;
+
+    [GeneratedRegex(@"^(?<model>.+)[-@]\d{4}-?\d{2}-?\d{2}$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Dated();
 }

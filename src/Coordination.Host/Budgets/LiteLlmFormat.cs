@@ -1,12 +1,15 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Coordination.Workers;
 
 namespace Coordination.Host.Budgets;
 
 /// <summary>LiteLLM's <c>model_prices_and_context_window.json</c>: one member per model, in US dollars per token.</summary>
 internal static partial class LiteLlmFormat
 {
+    private static readonly string[] SearchSizes = ["low", "medium", "high"];
+
     public static PriceEntry Read(string name, JsonElement model) =>
         new PriceEntry(PriceEntry.Normalized(name)).Read(
             model,
@@ -29,7 +32,8 @@ internal static partial class LiteLlmFormat
                             own.Input ?? rates.Input,
                             own.Output ?? rates.Output,
                             own.CacheRead ?? rates.CacheRead,
-                            own.CacheWrite ?? rates.CacheWrite
+                            own.CacheWrite ?? rates.CacheWrite,
+                            rates.HourCacheWrite
                         );
                 }
                 if (
@@ -40,15 +44,34 @@ internal static partial class LiteLlmFormat
                 var hasOutput =
                     model.Word("mode") is not ("embedding" or "rerank") && !entry.Name.Contains("embed", StringComparison.Ordinal);
                 // The older max_tokens is the longest output or the context window, so it is an upper bound either way.
-                return entry.Priced(
+                var priced = entry.Priced(
                     rates,
                     tiers,
                     model.Limit("max_output_tokens") ?? model.Limit("max_tokens"),
                     model.Word("litellm_provider"),
                     hasOutput
                 );
+                return priced with { Price = priced.Price is { } price ? WithFees(price, model) : null };
             }
         );
+
+    /// <summary>The rates of a service tier apply to ordinary prompts. A search has a price only if the size of its context does not change it.</summary>
+    private static ModelPrice WithFees(ModelPrice price, JsonElement model)
+    {
+        var perQuery = model.Member("search_context_cost_per_query");
+        var searches = SearchSizes.Select(size => perQuery?.Rate($"search_context_size_{size}", tokens: 1_000)).Distinct().ToList();
+        return price with
+        {
+            WebSearchPerThousand = searches is [> 0 and var fee] ? fee : null,
+            Priority = ServiceTier("_priority"),
+            Flex = ServiceTier("_flex"),
+        };
+
+        ModelPrice? ServiceTier(string suffix) =>
+            RatesOf(model, suffix) is { Input: > 0 and var input, Output: > 0 and var output } rates
+                ? new ModelPrice(input, output) { CachedInputPerMillion = rates.CacheRead, CacheWritePerMillion = rates.CacheWrite }
+                : null;
+    }
 
     private static Rates RatesOf(JsonElement model, string suffix = "") =>
         new(
@@ -56,7 +79,8 @@ internal static partial class LiteLlmFormat
             model.Rate($"output_cost_per_token{suffix}", tokens: 1),
             model.Rate($"cache_read_input_token_cost{suffix}", tokens: 1)
                 ?? model.Rate($"input_cost_per_token_cache_hit{suffix}", tokens: 1),
-            model.Rate($"cache_creation_input_token_cost{suffix}", tokens: 1)
+            model.Rate($"cache_creation_input_token_cost{suffix}", tokens: 1),
+            model.Rate($"cache_creation_input_token_cost_above_1hr{suffix}", tokens: 1)
         );
 
     private static IEnumerable<long> Thresholds(JsonElement model) =>

@@ -71,6 +71,7 @@ internal sealed record PriceEntry(string Name)
         {
             CachedInputPerMillion = Known(rates.CacheRead),
             CacheWritePerMillion = Known(rates.CacheWrite),
+            HourCacheWritePerMillion = Known(rates.HourCacheWrite),
         };
         price = WithTiers(price, ordered) with { MaxOutputTokens = maxOutput };
         return price.Problem is { } problem ? throw new FormatException(problem) : this with { Price = price };
@@ -86,6 +87,7 @@ internal sealed record PriceEntry(string Name)
         {
             CachedInputPerMillion = Known(rates.CacheRead) ?? Scaled(below.CachedInputPerMillion),
             CacheWritePerMillion = Known(rates.CacheWrite) ?? Scaled(below.CacheWritePerMillion),
+            HourCacheWritePerMillion = Known(rates.HourCacheWrite) ?? Scaled(below.HourCacheWritePerMillion),
         };
         return price == below
             ? WithTiers(below, higher)
@@ -104,7 +106,7 @@ internal sealed record PriceEntry(string Name)
 }
 
 /// <summary>The rates that a file lists, in the unit of <see cref="ModelPrice"/>.</summary>
-internal sealed record Rates(long? Input, long? Output, long? CacheRead, long? CacheWrite);
+internal sealed record Rates(long? Input, long? Output, long? CacheRead, long? CacheWrite, long? HourCacheWrite = null);
 
 /// <summary>Reads the members of an entry. A null counts as absent, and an invalid value throws a <see cref="FormatException"/> that names it.</summary>
 internal static class PriceMembers

@@ -120,6 +120,8 @@ internal static class SpendCommand
         if (groups.Count > 0)
             output.Note($"Since {first:O} (UTC).");
         if (total.IsPartial)
-            output.Note($"The cost of {total.UnknownCalls} call(s) is unknown: the model had no price, or the provider reported no usage.");
+            output.Note(
+                $"The cost of {total.UnknownCalls} call(s) is unknown, wholly or in part: a price was missing, or the provider reported no usage."
+            );
     }
 }

@@ -103,7 +103,14 @@ internal static class JournalCommand
             lines.Sum(l => l.OutputTokens ?? 0),
             lines.Sum(l => l.CostMicroUsd ?? 0)
         );
-        var partial = lines.Exists(line => line is { InputTokens: not null, CostMicroUsd: null }) ? "at least " : "";
+        var paid = lines
+            .Where(line => line.InputTokens is not null)
+            .Select(line => CostNotes.SpendOf(line.CostMicroUsd, line.Detail))
+            .ToList();
+        var partial =
+            paid.Exists(call => call.IsPartial) ? "at least "
+            : paid.Exists(call => call.EstimatedCalls > 0) ? "about "
+            : "";
         if (input + written > 0)
             output.Line(
                 $"models: {input:N0} input tokens, {written:N0} output tokens{(cost > 0 ? $", {partial}${cost / 1_000_000m:0.####}" : "")}"

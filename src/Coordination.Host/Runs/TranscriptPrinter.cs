@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
-using Coordination.Workers;
 
 namespace Coordination.Host.Runs;
 
@@ -73,7 +72,7 @@ internal sealed class TranscriptPrinter(Output output)
             outcome is null ? "no outcome recorded" : outcome.Status,
             outcome?.Code is { } code ? $"{code}: {outcome.Detail}" : null,
             outcome?.InputTokens is { } input ? $"{input:N0} tokens in, {outcome.OutputTokens ?? 0:N0} out" : null,
-            outcome?.CostMicroUsd is { } cost ? $"{new Spend(cost, 0, 1, 0, 0)}" : null,
+            outcome?.CostMicroUsd is { } cost ? $"{CostNotes.SpendOf(cost, outcome.Detail)}" : null,
             outcome?.DurationMs is { } ms ? $"{ms:N0} ms" : null,
             more,
         ];

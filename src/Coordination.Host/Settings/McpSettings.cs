@@ -13,11 +13,16 @@ internal sealed class McpSettings
 
     public string? Audience { get; set; }
 
+    /// <summary>The OAuth scopes that clients should request, separated by spaces or commas.</summary>
+    public string? Scopes { get; set; }
+
     public void ApplyTo(McpToolServerOptions options, MonitorSettings monitor)
     {
         options.ToolsFile = ToolsFile ?? "";
         options.Address = Uri.TryCreate(Address, UriKind.RelativeOrAbsolute, out var address) ? address : null;
         options.Audience = Audience;
+        foreach (var scope in (Scopes ?? "").Split([' ', ','], StringSplitOptions.RemoveEmptyEntries))
+            options.Scopes.Add(scope);
         options.Authority = monitor.Oidc?.Authority;
         foreach (
             var host in (monitor.AllowedHosts ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -87,7 +87,9 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
     private IResult Challenge(HttpContext http, bool isInvalid)
     {
         var metadata = $"{options.Address!.GetLeftPart(UriPartial.Authority)}{MetadataPath}{options.Address.AbsolutePath.TrimEnd('/')}";
-        http.Response.Headers.WWWAuthenticate = $"Bearer {(isInvalid ? "error=\"invalid_token\", " : "")}resource_metadata=\"{metadata}\"";
+        var scope = options.Scopes.Count == 0 ? "" : $", scope=\"{string.Join(' ', options.Scopes)}\"";
+        http.Response.Headers.WWWAuthenticate =
+            $"Bearer {(isInvalid ? "error=\"invalid_token\", " : "")}resource_metadata=\"{metadata}\"{scope}";
         return Refuse(
             HttpStatusCode.Unauthorized,
             isInvalid ? "The token is invalid, expired, or meant for another audience." : "A bearer token is required."

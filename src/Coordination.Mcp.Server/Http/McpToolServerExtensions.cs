@@ -66,6 +66,7 @@ public static class McpToolServerExtensions
             {
                 resource = address.OriginalString,
                 authorization_servers = new[] { authority },
+                scopes_supported = options.Scopes.Count == 0 ? null : options.Scopes,
                 bearer_methods_supported = (string[])["header"],
             };
             endpoints

@@ -21,6 +21,9 @@ public sealed class McpToolServerOptions
     /// <summary>The audience that a token must have. Default: <see cref="Address"/>.</summary>
     public string? Audience { get; set; }
 
+    /// <summary>The OAuth scopes that clients should request. Entra ID refuses a sign-in without one. The server does not check them in tokens.</summary>
+    public IList<string> Scopes { get; } = [];
+
     /// <summary>Host names that requests may have besides that of <see cref="Address"/>, for a proxy that rewrites the <c>Host</c> header.</summary>
     public IList<string> AllowedHosts { get; } = [];
 
@@ -44,6 +47,8 @@ public sealed class McpToolServerOptions
             yield return $"Authority is \"{Authority}\": expected the URL of the identity provider. It must use https, unless it is on this machine.";
         if (MaxWaitingCalls is < 1 or > 10_000)
             yield return $"MaxWaitingCalls is {MaxWaitingCalls}: it must be from 1 to 10,000.";
+        if (Scopes.Any(scope => string.IsNullOrEmpty(scope) || scope.Any(c => c is <= ' ' or > '~' or '"' or '\\')))
+            yield return "Scopes has an invalid entry: a scope is printable ASCII without spaces, quotes and backslashes.";
         foreach (var fault in AddressFaults())
             yield return fault;
     }

@@ -28,9 +28,12 @@ internal sealed class ChildProcess : IAsyncDisposable
             "APPDATA",
             "LOCALAPPDATA",
             "PROGRAMFILES",
+            "HOMEDRIVE",
+            "HOMEPATH",
+            "PROCESSOR_ARCHITECTURE",
             "DOTNET_ROOT",
         ]
-        : ["PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LC_ALL", "TZ", "TMPDIR", "DOTNET_ROOT"];
+        : ["PATH", "HOME", "USER", "LOGNAME", "SHELL", "TERM", "LANG", "LC_ALL", "TZ", "TMPDIR", "DOTNET_ROOT"];
 
     private readonly Process process;
     private readonly Process? watchdog;
@@ -60,7 +63,10 @@ internal sealed class ChildProcess : IAsyncDisposable
         (start.WorkingDirectory, start.RedirectStandardError) = (settings.Folder, true);
         foreach (var name in settings.Address.Env)
         {
-            start.Environment[name] = settings.Variable(name);
+            if ((name.EndsWith('?') ? settings.Options.Variables(name[..^1]) : settings.Variable(name)) is { } value)
+            {
+                start.Environment[name.TrimEnd('?')] = value;
+            }
         }
 
         try
@@ -79,11 +85,12 @@ internal sealed class ChildProcess : IAsyncDisposable
         return process.ExitCode;
     }
 
-    /// <summary>Closes the server's input, which asks it to exit, and kills what is left after the grace period.</summary>
+    /// <summary>Closes the server's input, which asks it to exit. After a grace period it sends SIGTERM, and after another it kills what is left.</summary>
     public async ValueTask DisposeAsync()
     {
         await IgnoringErrorsAsync(async () => await Input.DisposeAsync());
         await IgnoringErrorsAsync(() => process.WaitForExitAsync().WaitAsync(Grace));
+        await IgnoringErrorsAsync(TerminateAsync);
         await IgnoringErrorsAsync(() => Task.Run(() => process.Kill(entireProcessTree: true)));
         if (watchdog is not null)
         {
@@ -97,6 +104,24 @@ internal sealed class ChildProcess : IAsyncDisposable
         await Output.DisposeAsync();
         await Error.DisposeAsync();
         process.Dispose();
+    }
+
+    /// <summary>.NET can send only SIGKILL, so the shell sends the signal.</summary>
+    private async Task TerminateAsync()
+    {
+        if (watchdog is not null && !process.HasExited)
+        {
+            using var kill = Process.Start(
+                StartInfo([
+                    Shell,
+                    "-c",
+                    "kill -s TERM -- \"$1\" 2>/dev/null",
+                    "mcp-stop",
+                    FormattableString.Invariant($"{(hasOwnGroup ? -process.Id : process.Id)}"),
+                ])
+            );
+            await process.WaitForExitAsync().WaitAsync(Grace);
+        }
     }
 
     private static Process? StartWatchdog(int target)

@@ -18,6 +18,9 @@ public sealed class PinnedServerOptions
     /// <summary>The largest message that a server may send, in bytes. 1 KB to 8 MB.</summary>
     public int MaxMessageBytes { get; set; } = 4 << 20;
 
+    /// <summary>How many tenants may have a connection to a server with <c>perTenant</c> at the same time. 1 to 10,000.</summary>
+    public int MaxTenantConnections { get; set; } = 32;
+
     internal static PinnedServerOptions From(Action<PinnedServerOptions>? configure)
     {
         var options = new PinnedServerOptions();
@@ -28,6 +31,7 @@ public sealed class PinnedServerOptions
                 ? "ConnectTimeout must be 1 ms to 10 minutes."
             : options.ToolListMaxAge < TimeSpan.Zero || options.ToolListMaxAge > TimeSpan.FromDays(1) ? "ToolListMaxAge must be 0 to 1 day."
             : options.MaxMessageBytes is < 1_024 or > BodyLimits.Most ? "MaxMessageBytes must be 1 KB to 8 MB."
+            : options.MaxTenantConnections is < 1 or > 10_000 ? "MaxTenantConnections must be 1 to 10,000."
             : null;
         return problem is null ? options : throw new ArgumentException(problem, nameof(configure));
     }

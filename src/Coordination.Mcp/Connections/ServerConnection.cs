@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -38,6 +39,7 @@ internal sealed class ServerConnection(ServerSettings settings) : IAsyncDisposab
             client ??= await exchange.RunAsync(ConnectAsync, timeout.Token);
             var tools = new Dictionary<string, ToolDefinition>(StringComparer.Ordinal);
             var (cursor, bytes) = ((string?)null, 0L);
+            var followed = new HashSet<string>(StringComparer.Ordinal);
             do
             {
                 exchange = new Exchange();
@@ -67,7 +69,8 @@ internal sealed class ServerConnection(ServerSettings settings) : IAsyncDisposab
                 }
 
                 cursor = page.At("nextCursor").AsString();
-            } while (!string.IsNullOrEmpty(cursor));
+                // An empty cursor is valid, but some servers end their list with one, and then return the first page for it.
+            } while (cursor is not null && followed.Add(cursor));
             return tools;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
@@ -90,6 +93,11 @@ internal sealed class ServerConnection(ServerSettings settings) : IAsyncDisposab
             }
 
             var call = new JsonObject { ["name"] = tool.Name, ["arguments"] = arguments };
+            if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span)
+            {
+                call["_meta"] = new JsonObject { ["traceparent"] = span.Id };
+            }
+
             var result = RecordedResult.From(await RequestAsync(exchange, RequestMethods.ToolsCall, call, cancellationToken));
             if (result.At("isError").ValueKind == JsonValueKind.True)
             {

@@ -77,7 +77,7 @@ internal static class LockReader
             throw node.Invalid($"is not valid: {wrongName}");
         }
 
-        node.AllowOnly("owner", "note", "backend", "command", "env", "url", "headers", "tools");
+        node.AllowOnly("owner", "note", "backend", "perTenant", "command", "env", "url", "headers", "tools");
         var address = new ServerAddress
         {
             Command = node["command"]?.Strings() ?? [],
@@ -96,6 +96,7 @@ internal static class LockReader
             Owner = node["owner"]?.String(),
             Note = node["note"]?.String(),
             Backend = node["backend"]?.String(),
+            PerTenant = node["perTenant"]?.Boolean() ?? false,
             Tools = [.. tools.Members().OrderBy(tool => tool.Key, StringComparer.Ordinal).Select(tool => Tool(name, tool.Key, tool.Value))],
         };
         return server.Owner is { } owner && ServerPin.OwnerProblem(owner) is { } wrongOwner
@@ -109,7 +110,19 @@ internal static class LockReader
 
     private static ToolPin Tool(string server, string name, LockNode node)
     {
-        node.AllowOnly("excluded", "note", "class", "scope", "keyArgument", "tier", "costUsd", "timeoutSeconds", "hash", "definition");
+        node.AllowOnly(
+            "excluded",
+            "note",
+            "class",
+            "scope",
+            "keyArgument",
+            "errorMeansNotDone",
+            "tier",
+            "costUsd",
+            "timeoutSeconds",
+            "hash",
+            "definition"
+        );
         var written = node.Required("definition");
         written.AllowOnly("name", "description", "inputSchema", "outputSchema", "annotations", "execution");
         var definition = ToolDefinition.From(written.Value);
@@ -132,6 +145,7 @@ internal static class LockReader
             Note = node["note"]?.String(),
             Scope = node["scope"]?.Strings() ?? [],
             KeyArgument = node["keyArgument"]?.String(),
+            ErrorMeansNotDone = node["errorMeansNotDone"]?.Boolean() ?? false,
             Tier = node["tier"]?.OneOf("T1", "T2", "T3"),
             CostUsd = node["costUsd"]?.Number(0.000001m, 10_000),
             TimeoutSeconds = node["timeoutSeconds"]?.Number(0.001m, 86_400),

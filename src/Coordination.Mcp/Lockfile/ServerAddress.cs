@@ -7,7 +7,7 @@ internal sealed partial record ServerAddress
 {
     public IReadOnlyList<string> Command { get; init; } = [];
 
-    /// <summary>The names of the variables that the command receives.</summary>
+    /// <summary>The names of the variables that the command receives. One that ends with a question mark need not be set.</summary>
     public IReadOnlyList<string> Env { get; init; } = [];
 
     public string? Url { get; init; }
@@ -19,7 +19,7 @@ internal sealed partial record ServerAddress
             .Append(Url ?? "")
             .Concat(Headers.Select(header => header.Value))
             .SelectMany(ReferencesIn)
-            .Concat(Env)
+            .Concat(Env.Select(name => name.TrimEnd('?')))
             .Distinct(StringComparer.Ordinal);
 
     /// <summary>The variables whose name, or whose header's name, suggests a secret.</summary>
@@ -67,7 +67,7 @@ internal sealed partial record ServerAddress
     [GeneratedRegex(@"\$\{(?<name>[A-Za-z_][A-Za-z0-9_]*)\}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 5_000)]
     private static partial Regex Reference();
 
-    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]*\z", RegexOptions.None, matchTimeoutMilliseconds: 5_000)]
+    [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]*\??\z", RegexOptions.None, matchTimeoutMilliseconds: 5_000)]
     private static partial Regex VariableName();
 
     [GeneratedRegex(@"^[A-Za-z0-9_-]+\z", RegexOptions.None, matchTimeoutMilliseconds: 5_000)]

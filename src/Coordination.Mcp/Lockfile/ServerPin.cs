@@ -11,6 +11,9 @@ internal sealed record ServerPin(string Name, ServerAddress Address)
 
     public string? Backend { get; init; }
 
+    /// <summary>Whether each tenant gets its own connection, because the server keeps state for a connection.</summary>
+    public bool PerTenant { get; init; }
+
     public string? Note { get; init; }
 
     /// <summary>Ordered by name, including the excluded ones.</summary>
@@ -47,6 +50,9 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
 
     public decimal? TimeoutSeconds { get; init; }
 
+    /// <summary>Whether a result with <c>isError</c> proves that the tool has changed nothing.</summary>
+    public bool ErrorMeansNotDone { get; init; }
+
     public bool IsExcluded { get; init; }
 
     public string? Note { get; init; }
@@ -69,6 +75,7 @@ internal sealed record ToolPin(ToolDefinition Definition, EffectClass Class)
         : KeyArgument is { } key && !Definition.HasParameter(key) ? ("keyArgument", $"names '{key}', which is not a parameter of the tool")
         : Class == EffectClass.Pure && Scope.Count > 0 ? ("scope", "is for tools that write, but the class is pure")
         : Class == EffectClass.Pure && Tier is not null ? ("tier", "is for tools that write, but the class is pure")
+        : Class == EffectClass.Pure && ErrorMeansNotDone ? ("errorMeansNotDone", "is for tools that write, but the class is pure")
         : Scope.FirstOrDefault(path => !Definition.HasParameter(path.Split('.')[0])) is { } unknown
             ? ("scope", $"names '{unknown}', which is not a parameter of the tool")
         : KeyArgument is not null && Scope.Contains(KeyArgument) ? ("scope", "must not name the key argument")

@@ -54,7 +54,7 @@ public static class McpAgentContextExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentOutOfRangeException.ThrowIfNegative(repetition);
         var pin = Find(server, tool);
-        var json = JsonSerializer.SerializeToElement(arguments ?? new object(), AgentJson.Options);
+        var json = WholeJson.Of(arguments ?? new object());
         if (json.ValueKind != JsonValueKind.Object)
         {
             throw new ArgumentException($"The arguments of '{tool}' must be an object.", nameof(arguments));
@@ -74,15 +74,28 @@ public static class McpAgentContextExtensions
         }
 
         var session = context.Session;
-        var intent = session.Intent(server.EffectOf(pin), json, decision) with { TargetCheck = token => server.CheckAsync(pin, token) };
+        var intent = session.Intent(server.EffectOf(pin), json, decision) with
+        {
+            TargetCheck = token => server.CheckAsync(pin, context.Tenant, token),
+            Rules = McpResult.RulesOf(pin),
+        };
+        intent = pin.Scope.Count == 0 ? session.KeyedByArguments(intent, repetition) : intent;
+        var mayRepeat = session.Legacy is null && (pin.Class == EffectClass.Pure || pin.ErrorMeansNotDone);
         return new McpResult(
-            await session.PerformAsync(
-                pin.Scope.Count == 0 ? session.KeyedByArguments(intent, repetition) : intent,
-                (effectKey, token) => server.CallAsync(pin, json, effectKey, token),
-                probe: null,
-                notes: null
+            await (
+                mayRepeat
+                    ? session.ScheduleAsync(
+                        intent.Request,
+                        added => session.RepeatedCalls.AllocateDirect(added, intent),
+                        pending => session.RequestAsync(session.AsRequested(intent, pending.Request), CallAsync, probe: null, notes: null),
+                        CancellationToken.None
+                    )
+                    : session.PerformAsync(intent, CallAsync, probe: null, notes: null)
             )
         );
+
+        Task<JsonElement> CallAsync(string effectKey, CancellationToken token) =>
+            server.CallAsync(pin, context.Tenant, json, effectKey, token);
     }
 
     private static ToolPin Find(PinnedServer server, string tool)

@@ -5,18 +5,26 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Mcp;
 
 /// <summary>A pinned tool as a function of a model. The journal below it records the protocol's result, and this class converts that for the model.</summary>
-internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : DelegatingAIFunction(journaled)
+internal sealed class McpFunction(EffectFunction journaled, ToolPin tool, bool isLegacy) : DelegatingAIFunction(journaled)
 {
     public static McpFunction Of(AgentContext context, PinnedServer server, ToolPin tool, DecisionToken? decision)
     {
         var effect = server.EffectOf(tool) with { FailsFast = tool.Class == EffectClass.Pure };
-        var journaled = new EffectFunction(new Call(server, tool), effect, tool.Tier is null ? null : decision, context.Session)
+        var isLegacy = context.Session.Legacy is not null;
+        var journaled = new EffectFunction(
+            new Call(server, tool, context.Tenant),
+            effect,
+            tool.Tier is null ? null : decision,
+            context.Session
+        )
         {
             UndeclaredRepetition = tool.Scope.Count == 0 ? 0 : null,
-            TargetCheck = token => server.CheckAsync(tool, token),
-            WhenDuplicate = first => first is JsonElement recorded ? new McpResult(recorded).ForModel(EffectFunction.NotRepeated) : first,
+            TargetCheck = token => server.CheckAsync(tool, context.Tenant, token),
+            Rules = McpResult.RulesOf(tool),
+            WhenDuplicate = first =>
+                first is JsonElement recorded ? new McpResult(recorded).ForModel(isLegacy, EffectFunction.NotRepeated) : first,
         };
-        return new McpFunction(journaled, tool);
+        return new McpFunction(journaled, tool, isLegacy);
     }
 
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
@@ -36,10 +44,10 @@ internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : Dele
         }
 
         var result = await base.InvokeCoreAsync(given, cancellationToken);
-        return result is JsonElement recorded ? new McpResult(recorded).ForModel() : result;
+        return result is JsonElement recorded ? new McpResult(recorded).ForModel(isLegacy) : result;
     }
 
-    private sealed class Call(PinnedServer server, ToolPin tool) : AIFunction
+    private sealed class Call(PinnedServer server, ToolPin tool, string tenant) : AIFunction
     {
         public override string Name { get; } = McpFunctionName.Of(server.Name, tool.Name);
 
@@ -48,7 +56,7 @@ internal sealed class McpFunction(EffectFunction journaled, ToolPin tool) : Dele
         public override JsonElement JsonSchema { get; } = OfferedSchema(tool);
 
         protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken) =>
-            await server.CallAsync(tool, ToolArguments.Of(this, arguments), EffectScope.Current!.Key, cancellationToken);
+            await server.CallAsync(tool, tenant, ToolArguments.Of(this, arguments), EffectScope.Current!.Key, cancellationToken);
 
         /// <summary>Hides the key argument, and adds the members that providers require of a tool without parameters.</summary>
         private static JsonElement OfferedSchema(ToolPin tool)

@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Microsoft.Extensions.AI;
 
 namespace Coordination.Mcp;
@@ -33,11 +35,19 @@ public sealed class McpResult
     /// <summary>Creates a structured result, for <see cref="PinnedServer.Fake"/>.</summary>
     public static McpResult FromValue(object value) => new(Structured(JsonSerializer.SerializeToElement(value, AgentJson.Options)));
 
-    /// <summary>Returns what a model is told: text where possible, and images and audio as media.</summary>
-    internal object ForModel(string? preface = null)
+    internal static RepeatRules RulesOf(ToolPin tool) =>
+        new(
+            result => result is not null && JsonElement.Parse(result).At("isError").ValueKind == JsonValueKind.True,
+            tool.ErrorMeansNotDone
+        );
+
+    /// <summary>Returns what a model is told: text where possible, and images, audio and PDF files as media.</summary>
+    /// <param name="isLegacy">Whether release 0.3 or older began the step. Its recorded prompts have resources as JSON, and no structured result beside content.</param>
+    /// <param name="preface">A text that precedes the result.</param>
+    internal object ForModel(bool isLegacy, string? preface = null)
     {
-        var contents = Json.At("content").AsItems().Select(ContentOf).ToList();
-        if (contents.Count == 0 && StructuredContent is { } structured)
+        var contents = Json.At("content").AsItems().Select(block => (isLegacy ? null : ResourceOf(block)) ?? ContentOf(block)).ToList();
+        if (StructuredContent is { } structured && (contents.Count == 0 || !(isLegacy || IsRepeated(structured))))
         {
             contents.Add(new TextContent(structured.GetRawText()));
         }
@@ -62,13 +72,54 @@ public sealed class McpResult
             new { content = new[] { new { type = "text", text = value.GetRawText() } }, structuredContent = value }
         );
 
+    /// <summary>Whether the content already has the value. Servers wrap a result that is no object in a single member.</summary>
+    private bool IsRepeated(JsonElement structured)
+    {
+        JsonElement[] forms =
+            structured.ValueKind == JsonValueKind.Object && structured.GetPropertyCount() == 1
+                ? [structured, structured.EnumerateObject().First().Value]
+                : [structured];
+        var texts = Json.At("content").AsItems().Select(TextOf).OfType<string>().ToList();
+        var values = texts
+            .Select(text => UntrustedJson.Parse(Encoding.UTF8.GetBytes(text)))
+            .OfType<JsonElement>()
+            .Append(Json.At("content"))
+            .ToList();
+        return forms.Any(form =>
+            texts.Contains(form.AsString(), StringComparer.Ordinal) || values.Exists(value => JsonElement.DeepEquals(value, form))
+        );
+    }
+
+    /// <summary>Returns null for a file of a type that providers do not take. It stays JSON, which an SDK cannot drop.</summary>
+    private static AIContent? ResourceOf(JsonElement block)
+    {
+        var resource = block.At("type").AsString() == "resource" ? block.At("resource") : default;
+        if (resource.At("text").AsString() is { } text)
+        {
+            return new TextContent(text);
+        }
+
+        return MediaOf(resource, "blob") switch
+        {
+            { MediaType: "application/pdf" } file => file,
+            { } media when media.HasTopLevelMediaType("image") || media.HasTopLevelMediaType("audio") => media,
+            { } file when (file.HasTopLevelMediaType("text") || file.MediaType == "application/json") && Utf8.IsValid(file.Data.Span) =>
+                new TextContent(Encoding.UTF8.GetString(file.Data.Span)),
+            _ => null,
+        };
+    }
+
+    private static DataContent? MediaOf(JsonElement owner, string member) =>
+        owner.At(member).AsString() is { } data
+        && Base64.IsValid(data)
+        && MediaTypeHeaderValue.TryParse(owner.At("mimeType").AsString(), out var type)
+            ? new DataContent(Convert.FromBase64String(data), type.MediaType!)
+            : null;
+
     private static string? TextOf(JsonElement block) => block.At("type").AsString() == "text" ? block.At("text").AsString() : null;
 
     private static AIContent ContentOf(JsonElement block) =>
-        block.At("type").AsString() is "image" or "audio"
-        && block.At("data").AsString() is { } data
-        && Base64.IsValid(data)
-        && MediaTypeHeaderValue.TryParse(block.At("mimeType").AsString(), out var type)
-            ? new DataContent(Convert.FromBase64String(data), type.MediaType!)
+        block.At("type").AsString() is "image" or "audio" && MediaOf(block, "data") is { } media
+            ? media
             : new TextContent(TextOf(block) ?? block.GetRawText());
 }

@@ -7,19 +7,20 @@ namespace Coordination.Mcp;
 
 /// <summary>
 /// An MCP server of a lock file. Pass it to <c>context.McpTools</c> or <c>context.CallMcpAsync</c>. It connects at the first call that the journal cannot
-/// answer, and all steps of the process share that connection.
+/// answer, and all steps of the process share that connection, unless the lock file gives each tenant its own.
 /// </summary>
 public sealed class PinnedServer : IAsyncDisposable, IDisposable
 {
-    private readonly ServerLink? link;
+    private readonly ServerLinks? links;
     private readonly TimeSpan listMaxAge;
     private readonly Func<string, JsonElement, McpResult>? fake;
 
     internal PinnedServer(ServerPin pin, string lockFile, PinnedServerOptions options, ILogger? logger)
     {
         (Pin, listMaxAge) = (pin, options.ToolListMaxAge);
-        link = new ServerLink(
-            new ServerSettings(pin.Name, pin.Address, Path.GetDirectoryName(lockFile)!, options, logger ?? NullLogger.Instance)
+        links = new ServerLinks(
+            new ServerSettings(pin.Name, pin.Address, Path.GetDirectoryName(lockFile)!, options, logger ?? NullLogger.Instance),
+            pin.PerTenant
         );
     }
 
@@ -48,7 +49,7 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
         new(Find(lockFile, name), call ?? throw new ArgumentNullException(nameof(call)));
 
     /// <summary>Closes the connection, and ends the process of a stdio server.</summary>
-    public ValueTask DisposeAsync() => link?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => links?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <inheritdoc cref="DisposeAsync"/>
     public void Dispose() => Task.Run(() => DisposeAsync().AsTask()).GetAwaiter().GetResult();
@@ -71,10 +72,18 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
         };
 
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>
-    internal async Task<string?> CheckAsync(ToolPin tool, CancellationToken cancellationToken) =>
-        link is null ? null : PinRules.Refusal(Name, tool, (await link.ListAsync(listMaxAge, cancellationToken)).Tools);
+    internal async Task<string?> CheckAsync(ToolPin tool, string tenant, CancellationToken cancellationToken) =>
+        links is null
+            ? null
+            : PinRules.Refusal(Name, tool, (await links.UseAsync(tenant, link => link.ListAsync(listMaxAge, cancellationToken))).Tools);
 
-    internal async Task<JsonElement> CallAsync(ToolPin tool, JsonElement arguments, string key, CancellationToken cancellationToken)
+    internal async Task<JsonElement> CallAsync(
+        ToolPin tool,
+        string tenant,
+        JsonElement arguments,
+        string key,
+        CancellationToken cancellationToken
+    )
     {
         var sent = JsonObject.Create(arguments)!;
         if (tool.KeyArgument is { } keyArgument)
@@ -82,9 +91,18 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
             sent[keyArgument] = key;
         }
 
-        return link is null
+        var result = links is null
             ? fake!(tool.Name, JsonSerializer.SerializeToElement(sent)).Json
-            : await (await ConnectionAsync(link, tool, cancellationToken)).CallAsync(tool.Definition, sent, cancellationToken);
+            : await links.UseAsync(
+                tenant,
+                async link =>
+                    await (await ConnectionAsync(link, tool, cancellationToken)).CallAsync(tool.Definition, sent, cancellationToken)
+            );
+        return tool.ErrorMeansNotDone && new McpResult(result) is { IsError: true } refusal
+            ? throw new CallFailedException(
+                new(Certain: true, Retryable: false, ReasonCode.NonRetryable, $"The tool reported an error: {refusal.Text}")
+            )
+            : result;
     }
 
     /// <summary>The server may have restarted or announced a change while the intent was written, so the pin is compared again.</summary>

@@ -153,7 +153,7 @@ internal sealed class FigureFeed(IProjectionLink link)
                 await link.QueryAsync(
                     new Statement(
                         "SELECT run_id, step_id, attempt, CAST(sum(coalesce(input_tokens, 0) + coalesce(output_tokens, 0)) AS bigint), "
-                            + $"CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint), count(*) - count(cost_micro_usd) FROM {sql.Table("effect_journal")} "
+                            + $"CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint), {CostNotes.CountUnknown} FROM {sql.Table("effect_journal")} "
                             + $"WHERE {sql.AnyOf("run_id", "@runs")} AND model IS NOT NULL GROUP BY run_id, step_id, attempt",
                         ("runs", some, ColumnKind.Uuid)
                     ),

@@ -221,7 +221,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                 SELECT s.id, s.run_id, s.at, s.state, s.type, s.model, s.budgets, s.charged_usd, s.charged_tokens, s.usd, s.tokens, COALESCE(c.chain_id, s.run_id),
                   r.budgets, COALESCE(s.tenant, r.tenant, {OfBallot("tenant")}'unknown'), COALESCE(c.requester, r.requester, {OfBallot(
                     "requester"
-                )}''), COALESCE(t.owner, '')
+                )}''), COALESCE(t.owner, ''), s.accuracy
                 FROM typed s LEFT JOIN {sql.Table("run_chain")} c ON c.run_id = s.run_id
                 LEFT JOIN {sql.Table(
                     "run"
@@ -265,8 +265,8 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                             usd ?? 0,
                             Number(10) ?? Number(8) ?? 0,
                             1,
-                            usd is null ? 1 : 0,
-                            Number(9) is null && usd is not null ? 1 : 0
+                            usd is null || Words(16) == "at-least" ? 1 : 0,
+                            (Number(9) is null && usd is not null) || Words(16) == "about" ? 1 : 0
                         )
                 );
             },

@@ -242,3 +242,8 @@ ALTER TABLE team ADD COLUMN subscribes TEXT;
 
 INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
 VALUES ('20261230230000_TeamEvents', '10.0.15');
+
+ALTER TABLE spend ADD COLUMN accuracy TEXT;
+
+INSERT INTO "__migrations_messaging" ("MigrationId", "ProductVersion")
+VALUES ('20261231020000_CostAccuracy', '10.0.15');

@@ -15,6 +15,28 @@ public abstract partial class AgentContext
         client?.GetService<ToolLoop>() is null ? new JournaledChatClient(client!, Session, price) : client;
 
     /// <summary>
+    /// Wraps an embedding model so that its calls are journaled, retried, limited and charged like those of <see cref="Model"/>. It sends at most 100 texts in
+    /// one request.
+    /// </summary>
+    /// <param name="generator">The provider's generator, which the wrapper does not dispose.</param>
+    /// <param name="price">This model's price; null takes it from the price list.</param>
+    /// <param name="backend">The declared backend whose limits and circuit breaker apply, if any.</param>
+    /// <exception cref="ArgumentException">The backend's name is invalid.</exception>
+    public IEmbeddingGenerator<string, Embedding<float>> EmbeddingModel(
+        IEmbeddingGenerator<string, Embedding<float>> generator,
+        ModelPrice? price = null,
+        string? backend = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(generator);
+        return backend is not null && new BackendSettings().Problem(backend) is { } problem
+                ? throw new ArgumentException(problem, nameof(backend))
+            : generator.GetService<JournaledEmbeddingGenerator>() is null
+                ? new JournaledEmbeddingGenerator(generator, Session, price, backend)
+            : generator;
+    }
+
+    /// <summary>
     /// Returns a journaled model that executes the tool calls of <see cref="ChatOptions.Tools"/> until it has a final response. Every turn and every
     /// call is recorded. A function that did not come from <see cref="Tool"/> or <see cref="ReadTool(AIFunction)"/> counts as irreversible, and an
     /// <see cref="ApprovalRequiredAIFunction"/> asks a person first. A failure that the model cannot remedy ends the conversation.

@@ -20,7 +20,7 @@ internal sealed class BudgetGate(
     /// <summary>How long a call waits in its slot if only the estimates of unsettled calls are in the way.</summary>
     private static readonly TimeSpan InSlot = TimeSpan.FromSeconds(5);
 
-    public ModelPrice? PriceOf(string? model, string? provider) => known.PriceOf(model, provider);
+    public ModelPrice? PriceOf(PriceLookup model) => known.PriceOf(model);
 
     public Task<BudgetLeft> LeftAsync(CancellationToken cancellationToken) =>
         database.RetryAsync(() => charges.LeftAsync(claim, cancellationToken));
@@ -104,7 +104,7 @@ internal sealed class BudgetGate(
     {
         if (call.Model is { } model)
         {
-            return Estimates.Of(model.PromptBytes(), model.MaxOutputTokens, model.Price ?? PriceOf(model.Name, model.Provider));
+            return Estimates.Of(model.PromptBytes(), model.MaxOutputTokens, model.Price ?? PriceOf(model.Lookup));
         }
 
         var declared = new Estimate(Money.Micro(call.Intent.Tool.MostCostUsd!.Value), 0);

@@ -17,13 +17,7 @@ internal sealed class KnownBudgets(Charges charges, PriceClient list, IEnumerabl
 
     public bool Covers(string agentType) => known?.AgentTypes.Contains(agentType) is true;
 
-    /// <summary>Finds a price by the model's name, or by <c>provider/name</c> as price lists spell some models.</summary>
-    public ModelPrice? PriceOf(string? model, string? provider) =>
-        string.IsNullOrEmpty(model)
-            ? null
-            : own.GetValueOrDefault(model)
-                ?? known?.Prices.GetValueOrDefault($"{provider}/{model}")
-                ?? known?.Prices.GetValueOrDefault(model);
+    public ModelPrice? PriceOf(PriceLookup model) => model.In(own, known?.Prices);
 
     /// <summary>Call this at every poll. It keeps the cache fresh in a process that has made a paid call, so that later calls need not wait for it.</summary>
     public Task PollAsync(CancellationToken cancellationToken) =>

@@ -186,7 +186,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         call is { Model: not null } and ({ HasFallback: true } or { Guard.IsDeclared: true })
         && verdict is { Retryable: false, Certain: false }
         && scope.WasAnswered
-        && error is not EffectFailure
+        && error is not (EffectFailure or CallFailedException { Verdict.Code: ReasonCode.NonRetryable })
         && !HasErrorStatus(error, scope);
 
     /// <summary>A fallback answers after any retryable error and an exhausted quota, but not instead of a short wait for a busy backend.</summary>

@@ -23,7 +23,7 @@ internal static class CallSpan
             null => ("execute_tool", ActivityKind.Internal),
             // The client's own span describes the call, and a second GenAI span would count it twice.
             { IsInstrumented: true } => (null, ActivityKind.Internal),
-            _ => ("chat", ActivityKind.Client),
+            var model => (model.Operation, ActivityKind.Client),
         };
         var span = Spans.Source.StartActivity(
             $"{operation ?? "call"} {NameOf(call.Intent)}".TrimEnd(),
@@ -61,6 +61,7 @@ internal static class CallSpan
         var withContent = settings.TraceContent && settings.Command is not VoteCommand;
         if (call.Model is { IsInstrumented: false, Describe: { } describe })
         {
+            Array.ForEach(call.Model.Tags, tag => span.SetTag(tag.Key, tag.Value));
             describe(span, withContent);
         }
         else if (call.Model is null && withContent)

@@ -69,6 +69,15 @@ internal static class CallErrors
                 .. SdkErrors.Each(several).Select(one => Read(one, retryAfter, status, isKeyed)),
             ]),
             HttpRequestException { StatusCode: { } answered } => Status(answered, retryAfter, isKeyed),
+            HttpRequestException when SdkErrors.StatusOf(error) is { } hidden => Status(
+                hidden,
+                retryAfter,
+                isKeyed,
+                ProviderErrors.CodeOf(error)
+            ) with
+            {
+                Certain = (int)hidden == 429,
+            },
             // EffectHttpHandler throws this instead of resending a failed request.
             HttpRequestException { InnerException: HttpRequestException before } => Read(before, retryAfter, status, isKeyed),
             HttpRequestException http => Connection(http),
@@ -105,6 +114,13 @@ internal static class CallErrors
             },
             { InnerException: { } inner } => Read(inner, retryAfter, isKeyed: isKeyed) with { Certain = false },
             _ => new(false, false, ReasonCode.NonRetryable, $"{error.GetType().Name} in the call."),
+        };
+
+    /// <summary>Classifies the failure of a model's call, for which "not done" means that it is not billed.</summary>
+    public static CallVerdict Read(ProviderFailure failure, TimeSpan? retryAfter) =>
+        Status(failure.Status, retryAfter ?? failure.RetryAfter, isKeyed: false, failure.Code) with
+        {
+            Certain = !failure.MayBeBilled,
         };
 
     /// <summary>Returns the agent's reason code if the contracts define it, and otherwise the fallback.</summary>

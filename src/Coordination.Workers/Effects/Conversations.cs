@@ -11,8 +11,17 @@ internal sealed class Conversations
 {
     private readonly ConcurrentDictionary<string, Origin> origins = new(StringComparer.Ordinal);
 
-    public void Note(ChatResponse response, Origin origin)
+    /// <summary>The tool loops that a provider stores, by conversation id. A fallback needs all their messages.</summary>
+    private readonly ConcurrentDictionary<string, StoredTurn> stored = new(StringComparer.Ordinal);
+
+    public void Note(IList<ChatMessage> prompt, string? conversation, ChatResponse response, Origin origin)
     {
+        if (response.ConversationId is { } id && (conversation is null || CanMove(conversation, prompt)))
+        {
+            // Function invocation reuses its list of messages.
+            stored[id] = new StoredTurn(conversation is null ? null : stored[conversation], [.. prompt, .. response.Messages]);
+        }
+
         var contents = response.Messages.SelectMany(message => message.Contents);
         foreach (var mark in contents.Select(MarkOf).OfType<string>())
         {
@@ -26,20 +35,23 @@ internal sealed class Conversations
             ? origins.GetValueOrDefault(result.CallId)
             : null;
 
-    /// <summary>Returns the prompt without other models' reasoning, which a provider would refuse as forged. Unknown reasoning counts as the first model's.</summary>
-    public IList<ChatMessage> For(ModelAddress to, bool isFirst, IList<ChatMessage> prompt)
+    /// <summary>Whether the prompt continues a tool loop whose stored messages this step has all seen.</summary>
+    public bool CanMove(string conversation, IList<ChatMessage> prompt) =>
+        stored.ContainsKey(conversation) && Continued(prompt) is not null;
+
+    /// <summary>Returns the request as the model can accept it. What no model of this step has produced counts as the first model's.</summary>
+    public (IList<ChatMessage> Prompt, ChatOptions? Options) For(ModelRoute route, IList<ChatMessage> prompt, ChatOptions? options)
     {
-        return [.. prompt.Select(message => message.Contents.Any(IsForeign) ? Without(message) : message).OfType<ChatMessage>()];
+        if (options?.ConversationId is { } id && FallbackChatClient.OwnerOf(id).Index != route.Index && CanMove(id, prompt))
+        {
+            (prompt, options) = ([.. stored[id].All, .. prompt], options.Clone());
+            options.ConversationId = null;
+        }
+
+        return ForeignTurns.Adapt(prompt, options, route.To.Provider, IsForeign);
 
         bool IsForeign(AIContent content) =>
-            content is TextReasoningContent && (origins.GetValueOrDefault(MarkOf(content)!) is { } origin ? origin.Model != to : !isFirst);
-
-        ChatMessage? Without(ChatMessage message)
-        {
-            var kept = message.Clone();
-            (kept.Contents, kept.RawRepresentation) = ([.. message.Contents.Where(content => !IsForeign(content))], null);
-            return kept.Contents.Count > 0 ? kept : null;
-        }
+            MarkOf(content) is { } mark && (origins.GetValueOrDefault(mark) is { } origin ? origin.Model != route.To : route.Index > 0);
     }
 
     private static string? MarkOf(AIContent content) =>
@@ -52,4 +64,21 @@ internal sealed class Conversations
 
     /// <summary>The model that has answered and, for a fallback, why the first model has not.</summary>
     internal sealed record Origin(ModelAddress Model, string? Cause);
+
+    private sealed record StoredTurn(StoredTurn? Previous, ChatMessage[] Messages)
+    {
+        public IEnumerable<ChatMessage> All
+        {
+            get
+            {
+                var turns = new Stack<ChatMessage[]>();
+                for (var turn = this; turn is not null; turn = turn.Previous)
+                {
+                    turns.Push(turn.Messages);
+                }
+
+                return turns.SelectMany(messages => messages);
+            }
+        }
+    }
 }

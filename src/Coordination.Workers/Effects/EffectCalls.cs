@@ -70,6 +70,7 @@ internal sealed class EffectCalls(
                 settle(new CallEnd(isMade, planned.Outcome));
             }
 
+            settings.Metrics.GenAI.CallEnded(planned);
             CallSpan.End(span, planned, settings);
         }
     }

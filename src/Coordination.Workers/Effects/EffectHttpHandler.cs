@@ -51,6 +51,7 @@ public sealed class EffectHttpHandler : DelegatingHandler
         try
         {
             var response = await base.SendAsync(request, cancellationToken);
+            scope.Received(response);
             if ((int)response.StatusCode is 408 or 425 or 429 or >= 500)
             {
                 var failed = new FailedRequest(response.StatusCode, Taken(response.Headers), null);

@@ -64,6 +64,8 @@ internal sealed record EffectIntent
     /// </summary>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
+    public RepeatRules? Rules { get; init; }
+
     /// <summary>Whether the agent has seen a part of the call's result. If the call then fails, the step replays instead of retrying in place.</summary>
     public Func<bool>? HasPartialResult { get; init; }
 
@@ -148,15 +150,23 @@ internal sealed record EffectIntent
 internal sealed record EffectIdentity(string Key, byte[] Args, string ArgsHash, string? Guard);
 
 /// <summary>Describes a call of a model.</summary>
-/// <param name="Name">The requested model, if the client names it.</param>
-/// <param name="Provider">The SDK's name for the provider.</param>
+/// <param name="Lookup">The names of the requested model.</param>
 /// <param name="MaxOutputTokens">The limit on the output, if the caller has set one.</param>
 /// <param name="Price">The price that the caller has passed, if any.</param>
 /// <param name="PromptBytes">Measures the prompt, which only a budget or a limit on tokens needs.</param>
-internal sealed record ModelCall(string? Name, string? Provider, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes)
+internal sealed record ModelCall(PriceLookup Lookup, int? MaxOutputTokens, ModelPrice? Price, Func<long> PromptBytes)
 {
     /// <summary>Without a limit, an answer is expected to have this many tokens. A limit per minute is corrected by the real usage afterwards.</summary>
     private const int UsualOutput = 500;
+
+    /// <summary>The requested model, if the client names it.</summary>
+    public string? Name => Lookup.Model;
+
+    /// <summary>The operation's name in the OpenTelemetry conventions.</summary>
+    public string Operation { get; init; } = "chat";
+
+    /// <summary>What spans and metrics say about the provider and the request.</summary>
+    public KeyValuePair<string, object?>[] Tags { get; init; } = [];
 
     public CallRoute Route { get; init; } = new(0, null, null, HasFallback: false, null);
 

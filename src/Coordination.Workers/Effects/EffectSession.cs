@@ -110,6 +110,8 @@ internal sealed partial class EffectSession
     public SuspendSignal ReplayAfterFailure(string key) =>
         new(new Wait.Backoff(Find(key)?.RetryAt ?? journal.Now, Find(key)?.Detail ?? "A streamed call failed."));
 
+    public SuspendSignal ReplayNow(string cause) => new(new Wait.Backoff(journal.Now, cause));
+
     public EffectIntent Intent(EffectTool tool, object? args, DecisionToken? decision = null)
     {
         var intent = IntentOf(args);
@@ -300,6 +302,9 @@ internal sealed partial class EffectSession
                 RequestHash = repetition == 0 ? intent.RequestHash : $"{intent.RequestHash}#{repetition}",
             }
         );
+
+    /// <summary>Returns the key of a call that follows earlier ones with the same key, whatever their arguments outside the scope.</summary>
+    public string KeyAfter(EffectIntent first, int earlier) => KeyOf($"again:{first.Tool.Id}", [first.Key, $"{earlier}"]);
 
     /// <inheritdoc cref="SessionSettings.Spending"/>
     public IStepBudget? Spending => settings.Spending;

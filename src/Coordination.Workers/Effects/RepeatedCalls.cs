@@ -6,12 +6,13 @@ namespace Coordination.Workers;
 /// Chooses the key of a model's tool call. Equal calls within one answer are one call. In a later answer:
 /// 1. a read is made again, unless it has failed three times since the step's last act or wait;
 /// 2. an idempotent write is made again if another act lies between, or if it declares no scope;
-/// 3. any other write is made again only if it has no scope and a person has approved it again.
+/// 3. a write that its target has refused is made again under the limit of rule 1, if the tool allows that;
+/// 4. any other write is made again only if it has no scope and a person has approved it again.
 /// The scheduler's lock guards this class.
 /// </summary>
 internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
 {
-    private const int MaxFailedReads = 3;
+    private const int MaxFailures = 3;
 
     /// <summary>The first request of each call in each answer. Function invocation passes one list of messages through all turns of a conversation.</summary>
     private readonly Dictionary<(object Conversation, int Turn, string Key), Request> ofAnswers = [];
@@ -41,11 +42,24 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
             last is null
             || first.Tool.Class switch
             {
-                EffectClass.Pure => FailedReads(first, made) < MaxFailedReads,
+                EffectClass.Pure => FailuresInARow(first, made) < MaxFailures,
+                _ when WasRefused(first, last) => FailuresInARow(first, made) < MaxFailures,
                 EffectClass.Idempotent => last.Value == first.ArgsHash && (isApprovedAgain || isUndeclared || history.LastAct != last),
                 _ => isApprovedAgain,
             };
         return Seen(request with { Key = KeyOf(first, isNew ? made : made - 1), IsSuppressed = !isNew }, first, call);
+    }
+
+    /// <summary>Adds the key to a new request that no model has made. Equal calls are one call, except a read after a write, and a refused write.</summary>
+    public Request AllocateDirect(Request request, EffectIntent first)
+    {
+        var made = Count(first);
+        var last = made == 0 ? null : history.Find(KeyOf(first, made - 1))!;
+        var isNew =
+            last is null
+            || (first.Tool.Class == EffectClass.Pure && history.LastAct?.Number > last.Number)
+            || (WasRefused(first, last.Request) && FailuresInARow(first, made) < MaxFailures);
+        return request with { Key = KeyOf(first, isNew ? made : made - 1), Value = first.ArgsHash };
     }
 
     /// <summary>Notes a request, so that an equal call of the same answer shares its key.</summary>
@@ -60,7 +74,9 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
     }
 
     private string KeyOf(EffectIntent first, int repetition) =>
-        repetition == 0 ? first.Key : session.KeyedByArguments(first, repetition).Key;
+        repetition == 0 ? first.Key
+        : first.Rules is not null ? session.KeyAfter(first, repetition)
+        : session.KeyedByArguments(first, repetition).Key;
 
     private int Count(EffectIntent first)
     {
@@ -74,10 +90,30 @@ internal sealed class RepeatedCalls(EffectSession session, StepHistory history)
         return repetitions[id] = count;
     }
 
-    private int FailedReads(EffectIntent first, int made) =>
+    private bool WasRefused(EffectIntent first, Request last) =>
+        first.Rules is { RepeatsRefusal: true } && session.Find(last.Key!) is { Status: EffectStatus.Failed };
+
+    private int FailuresInARow(EffectIntent first, int made) =>
         Enumerable
             .Range(1, made)
-            .Select(back => KeyOf(first, made - back))
-            .TakeWhile(key => history.Find(key)!.Number > history.LastEvent && session.Find(key) is { Status: not EffectStatus.Succeeded })
-            .Sum(key => Math.Max(1, session.Find(key)!.Failures));
+            .Select(back => history.Find(KeyOf(first, made - back))!)
+            .TakeWhile(state => session.Find(state.Request.Key!) is { } known && HasFailed(first, known) && !HasChangedSince(state.Number))
+            .Sum(state => Math.Max(1, session.Find(state.Request.Key!)!.Failures));
+
+    private static bool HasFailed(EffectIntent first, EffectState call) =>
+        call.Status != EffectStatus.Succeeded || first.Rules?.IsError(call.Result) is true;
+
+    /// <summary>Whether a wait has ended or an act may have happened since a request. Refused writes do not count, or two of them could alternate forever.</summary>
+    private bool HasChangedSince(int number) =>
+        history.LastWait >= number
+        || Enumerable
+            .Range(1, history.Acts.Count)
+            .Select(back => history.Acts[^back])
+            .TakeWhile(act => act.Number > number)
+            .Any(act => act.Kind != RequestKind.Effect || session.Find(act.Key!) is not { Status: EffectStatus.Failed });
 }
+
+/// <summary>What <see cref="RepeatedCalls"/> needs to know about the tools of a protocol.</summary>
+/// <param name="IsError">Whether a recorded result reports an error.</param>
+/// <param name="RepeatsRefusal">Whether a write that has certainly failed may be requested again.</param>
+internal sealed record RepeatRules(Func<byte[]?, bool> IsError, bool RepeatsRefusal);

@@ -65,6 +65,11 @@ internal static class FailureClassifier
             // The step's own token did not fire, so one of the agent's calls was cancelled or timed out.
             OperationCanceledException or TimeoutException => Transient,
             HttpRequestException { StatusCode: { } status } => OfStatus(status),
+            _ when ProviderErrors.CodeOf(exception) is { } code && ProviderErrors.IsExhaustedQuota(code) => Permanent with
+            {
+                Detail = $"The provider's quota is exhausted ({code}).",
+            },
+            HttpRequestException when SdkErrors.StatusOf(exception) is { } hidden => OfStatus(hidden),
             HttpRequestException or SocketException => Transient,
             FileNotFoundException or DirectoryNotFoundException or PathTooLongException => Permanent,
             IOException => Transient,
@@ -72,10 +77,6 @@ internal static class FailureClassifier
             JsonException or ValidationException or ArgumentException or FormatException or UnauthorizedAccessException => Permanent,
             NullReferenceException or InvalidCastException or IndexOutOfRangeException or KeyNotFoundException => Permanent,
             NotSupportedException or NotImplementedException or ArithmeticException => Permanent,
-            _ when ProviderErrors.CodeOf(exception) is { } code && ProviderErrors.IsExhaustedQuota(code) => Permanent with
-            {
-                Detail = $"The provider's quota is exhausted ({code}).",
-            },
             _ when options.RetryUnknown => Transient,
             _ when SdkErrors.StatusOf(exception) is { } status => OfStatus(status),
             { InnerException: { } inner } => Classify(inner, options),

@@ -39,6 +39,7 @@ internal sealed class StepHistory
     private readonly Dictionary<int, RequestState> requests = [];
     private readonly Dictionary<string, List<RequestState>> byScope = new(StringComparer.Ordinal);
     private readonly Dictionary<(RequestKind, string), List<RequestState>> byName = [];
+    private readonly List<Request> acts = [];
     private readonly Dictionary<string, RequestState> byKey = new(StringComparer.Ordinal);
 
     /// <summary>The number of entries.</summary>
@@ -49,10 +50,13 @@ internal sealed class StepHistory
     public int LastNumber { get; private set; }
 
     /// <summary>The last request that may have changed the outside world.</summary>
-    public Request? LastAct { get; private set; }
+    public Request? LastAct => acts.LastOrDefault();
 
-    /// <summary>The number of the step's last request at the time of the last act or finished wait, after which a read may have another result.</summary>
-    public int LastEvent { get; private set; }
+    /// <summary>The requests that may have changed the outside world, in order.</summary>
+    public IReadOnlyList<Request> Acts => acts;
+
+    /// <summary>The number of the step's last request at the time of the last finished wait, after which a read may have another result.</summary>
+    public int LastWait { get; private set; }
 
     public List<RequestState> Excused { get; } = [];
 
@@ -76,7 +80,7 @@ internal sealed class StepHistory
             case Completion completion when Find(completion.Request) is { } state:
                 (state.Completion, state.Position, state.CompletedAfter, state.IsUnordered) = (completion, Length, LastNumber, false);
                 state.FirstCompletedAfter ??= LastNumber;
-                LastEvent = state.Request.IsWait ? LastNumber : LastEvent;
+                LastWait = state.Request.IsWait ? LastNumber : LastWait;
                 break;
             case Amendment amendment:
                 foreach (var state in amendment.Requests.Select(Find).OfType<RequestState>())
@@ -117,7 +121,7 @@ internal sealed class StepHistory
         // A second request of one key makes no call.
         if ((request.Key is not { } key || byKey.TryAdd(key, state)) && request.IsAct)
         {
-            (LastAct, LastEvent) = (request, LastNumber);
+            acts.Add(request);
         }
     }
 }

@@ -268,3 +268,10 @@ CREATE INDEX ix_step_claim_lane ON coordination.step_claim (agent_type, turn_ran
 
 INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
 VALUES ('20261228080200_ClaimLanes', '10.0.15');
+
+DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc,
+    replace(prosrc, $s$UPDATE coordination.spend SET$s$, $s$UPDATE coordination.spend SET accuracy = CASE WHEN NEW.model IS NULL THEN NULL WHEN NEW.detail LIKE '%The cost is a lower bound.%' THEN 'at-least' WHEN NEW.detail LIKE '%The cost is approximate.%' THEN 'about' END,$s$))
+    FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid = 'coordination.record_spend'::regproc); END $$;
+
+INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
+VALUES ('20261231020100_SpendAccuracy', '10.0.15');

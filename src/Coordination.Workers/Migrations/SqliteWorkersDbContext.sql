@@ -236,3 +236,14 @@ CREATE INDEX ix_step_claim_lane ON step_claim (agent_type, turn_rank, tenant, fa
 
 INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
 VALUES ('20261228080200_ClaimLanes', '10.0.15');
+
+CREATE TRIGGER spend_accuracy AFTER UPDATE OF outcome_seq ON spend WHEN NEW.usd IS NOT NULL
+BEGIN
+    UPDATE spend SET accuracy = (
+        SELECT CASE WHEN j.detail LIKE '%The cost is a lower bound.%' THEN 'at-least' WHEN j.detail LIKE '%The cost is approximate.%' THEN 'about' END
+        FROM effect_journal j WHERE j.run_id = NEW.run_id AND j.seq = NEW.outcome_seq AND j.model IS NOT NULL)
+    WHERE id = NEW.id;
+END;
+
+INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
+VALUES ('20261231020100_SpendAccuracy', '10.0.15');

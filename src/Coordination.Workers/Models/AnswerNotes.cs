@@ -13,15 +13,15 @@ internal static class AnswerNotes
     public const string Diverged = "The replay skipped a recorded answer.";
 
     /// <summary>Returns null for an ordinary answer.</summary>
-    public static string? Of(ChatResponse response, bool hasDiverged)
+    public static string? Of(ChatResponse response, bool hasDiverged, string? costNote)
     {
         var isTruncated = response.FinishReason == ChatFinishReason.Length || response.FinishReason == ChatFinishReason.ContentFilter;
         var isEmpty = !response.Messages.SelectMany(message => message.Contents).Any(IsSubstantial);
-        string?[] notes = [isTruncated ? Truncated : null, isEmpty ? Empty : null, hasDiverged ? Diverged : null];
-        return isTruncated || isEmpty || hasDiverged ? string.Join(' ', notes.OfType<string>()) : null;
+        string?[] notes = [isTruncated ? Truncated : null, isEmpty ? Empty : null, hasDiverged ? Diverged : null, costNote];
+        return string.Join(' ', notes.OfType<string>()) is { Length: > 0 } text ? text : null;
     }
 
-    private static bool IsSubstantial(AIContent content) =>
+    public static bool IsSubstantial(AIContent content) =>
         content switch
         {
             TextContent text => !string.IsNullOrWhiteSpace(text.Text),

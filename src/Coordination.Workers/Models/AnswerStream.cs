@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text;
 using System.Threading.Channels;
 using Coordination.Contracts;
@@ -10,7 +11,7 @@ namespace Coordination.Workers;
 /// Passes the parts of one model call to the agent while the call collects them for the journal. The call reads the provider's stream at its own
 /// pace, so a slow agent holds no connection and no permit. A tool call and everything after it are held back until the answer is recorded.
 /// </summary>
-internal sealed class AnswerStream
+internal sealed class AnswerStream(bool isLegacy)
 {
     // The journal keeps these as the detail of a failed call, and a replay acts on them.
     private const string Broken = "The stream failed";
@@ -59,7 +60,7 @@ internal sealed class AnswerStream
         }
 
         var recorded = await call;
-        foreach (var update in hasBegun ? [.. WithRecordedCalls(recorded)] : recorded.ToChatResponseUpdates())
+        foreach (var update in hasBegun ? [.. WithRecordedCalls(recorded)] : UpdatesOf(recorded))
         {
             yield return update;
         }
@@ -67,10 +68,11 @@ internal sealed class AnswerStream
 
     /// <summary>Makes one try. Returns null if the client does not implement streaming.</summary>
     /// <exception cref="CallFailedException">The provider has accepted the request, and its stream has failed.</exception>
-    public async Task<ChatResponse?> ReceiveAsync(Func<IAsyncEnumerable<ChatResponseUpdate>> open, CancellationToken cancellationToken)
+    public async Task<ProviderAnswer?> ReceiveAsync(Func<IAsyncEnumerable<ChatResponseUpdate>> open, CancellationToken cancellationToken)
     {
         List<ChatResponseUpdate> updates = [];
         var (size, hasToolCall, scope) = (0L, false, EffectScope.Current!);
+        UsageDetails? usage = null;
         held.Clear();
         try
         {
@@ -83,6 +85,7 @@ internal sealed class AnswerStream
                     );
                 }
 
+                usage = update.Contents.OfType<UsageContent>().Select(report => report.Details).Aggregate(usage, ProviderUsage.Combine);
                 updates.Add(update);
                 held.Add(CopyOf(update));
                 hasToolCall |= update.Contents.Any(content => content is FunctionCallContent or InputRequestContent);
@@ -98,26 +101,43 @@ internal sealed class AnswerStream
         {
             return null;
         }
-        catch (Exception error) when ((updates.Count > 0 || scope.WasAnswered) && IsProviders(error, scope))
+        catch (Exception error)
+            when ((updates.Count > 0 || scope.WasAnswered)
+                && IsProviders(error, scope)
+                && (scope.LastResponse is { Status: < HttpStatusCode.BadRequest } || SdkErrors.CauseWithStatus(error) is null)
+            )
         {
             var verdict = CallErrors.Read(error, retryAfter: null);
-            throw Failure($"{Broken}: {verdict.Detail}", verdict.Retryable ? verdict.Code : ReasonCode.Degraded, error);
+            throw ProviderErrors.Of(scope.LastResponse, error) is { } reported
+                ? Failure(reported, error)
+                : Failure($"{Broken}: {verdict.Detail}", verdict.Retryable ? verdict.Code : ReasonCode.Degraded, error);
         }
 
+        var response = updates.ToChatResponse();
+        response.Usage = usage;
+        var answer = ProviderAnswer.Of(response, [.. updates.Select(update => update.RawRepresentation).OfType<object>()], scope);
         // An SDK ends its stream normally when a proxy closes it early, and may skip an error event. Hand-written clients often set no finish reason.
         var isFromSdk = updates.Count == 0 ? scope.WasAnswered : updates.Exists(update => update.RawRepresentation is not null);
-        return isFromSdk && updates.TrueForAll(update => update.FinishReason is null) ? throw Failure(Unfinished, ReasonCode.Degraded, null)
+        return answer.Failure is { } failure ? throw Failure(failure, null)
+            : isFromSdk && response.FinishReason is null ? throw Failure(Unfinished, ReasonCode.Degraded, null)
             : updates.Count == 0 ? null
-            : updates.ToChatResponse();
+            : answer;
+    }
+
+    /// <summary>A server's error may follow billed work that has not been sent yet, and a refusal does not.</summary>
+    private CallFailedException Failure(ProviderFailure failure, Exception? cause)
+    {
+        var mayBeBilled = failure.MayBeBilled || hasBegun || failure.Status >= HttpStatusCode.InternalServerError;
+        var verdict = CallErrors.Read(failure with { MayBeBilled = mayBeBilled }, retryAfter: null);
+        return new(verdict with { Detail = $"{Broken}: {verdict.Detail}" }, cause);
     }
 
     private static CallFailedException Failure(string detail, string code, Exception? cause) =>
         new(new CallVerdict(Certain: false, Retryable: true, code, detail), cause);
 
-    private static bool IsProviders(Exception error, EffectScope scope) =>
-        error is not (CallFailedException or PermanentFailure or EffectFailure)
-        && scope.SuspendedBy is null
-        && SdkErrors.CauseWithStatus(error) is null;
+    /// <summary>Whether the error comes from the SDK, and not from this library or the agent's middleware.</summary>
+    public static bool IsProviders(Exception error, EffectScope scope) =>
+        error is not (CallFailedException or PermanentFailure or EffectFailure) && scope.SuspendedBy is null;
 
     /// <summary>An update with only a role, an id, usage or a finish reason waits for the next part, or for the record.</summary>
     private static bool IsPart(AIContent content) =>
@@ -133,24 +153,41 @@ internal sealed class AnswerStream
             _ => 0,
         };
 
-    /// <summary>Middleware above may edit the text that it gets, and does so again in a replay. The journal must keep the provider's text.</summary>
+    /// <summary>Middleware above may edit the text that it gets, and does so again in a replay. The journal must keep the provider's text. Usage follows at the end, as it is recorded.</summary>
     private static ChatResponseUpdate CopyOf(ChatResponseUpdate update)
     {
         var copy = update.Clone();
         copy.Contents =
         [
-            .. update.Contents.Select(content =>
-                content is TextContent text
-                    ? new TextContent(text.Text)
-                    {
-                        Annotations = text.Annotations,
-                        AdditionalProperties = text.AdditionalProperties,
-                        RawRepresentation = text.RawRepresentation,
-                    }
-                    : content
-            ),
+            .. update
+                .Contents.Where(content => content is not UsageContent)
+                .Select(content =>
+                    content is TextContent text
+                        ? new TextContent(text.Text)
+                        {
+                            Annotations = text.Annotations,
+                            AdditionalProperties = text.AdditionalProperties,
+                            RawRepresentation = text.RawRepresentation,
+                        }
+                        : content
+                ),
         ];
         return copy;
+    }
+
+    /// <summary>
+    /// Agent Framework takes usage without a message id for a message of its own, which would stand between a tool call and its result. The recorded
+    /// prompts of a step that release 0.3 or older began may contain that message.
+    /// </summary>
+    private ChatResponseUpdate[] UpdatesOf(ChatResponse recorded)
+    {
+        var updates = recorded.ToChatResponseUpdates();
+        if (!isLegacy && updates is [.., var last, { MessageId: null } usage] && updates.Length > recorded.Messages.Count)
+        {
+            (last.Contents, usage.Contents) = ([.. last.Contents, .. usage.Contents], []);
+        }
+
+        return updates;
     }
 
     /// <summary>The updates that were held back. A tool gets its arguments as they are recorded, so that every attempt works with the same values.</summary>
@@ -162,6 +199,13 @@ internal sealed class AnswerStream
             update.Contents = [.. update.Contents.Select(content => content is FunctionCallContent ? calls.Dequeue() : content)];
         }
 
-        return held;
+        AIContent[] usage = recorded.Usage is { } details ? [new UsageContent(details)] : [];
+        var end = new ChatResponseUpdate(role: null, usage)
+        {
+            FinishReason = recorded.FinishReason,
+            ResponseId = recorded.ResponseId,
+            MessageId = recorded.Messages.LastOrDefault()?.MessageId,
+        };
+        return [.. held, end];
     }
 }

@@ -13,7 +13,7 @@ internal static class ChatSpan
 
     public static void Describe(
         Activity span,
-        ModelRoute route,
+        ModelUsage? billed,
         IList<ChatMessage> prompt,
         ChatOptions? options,
         ChatResponse? response,
@@ -21,11 +21,7 @@ internal static class ChatSpan
     )
     {
         var (usage, finish) = (response?.Usage, response?.FinishReason?.Value);
-        span.SetTag("gen_ai.provider.name", route.To.Provider ?? "unknown")
-            .SetTag("server.address", route.Server?.Host)
-            .SetTag("server.port", route.Server?.Port)
-            .SetTag("gen_ai.request.model", route.To.Model)
-            .SetTag("gen_ai.request.max_tokens", options?.MaxOutputTokens)
+        span.SetTag("gen_ai.request.max_tokens", options?.MaxOutputTokens is > 0 and var limit ? limit : null)
             .SetTag("gen_ai.request.temperature", (double?)options?.Temperature)
             .SetTag("gen_ai.request.top_p", (double?)options?.TopP)
             .SetTag("gen_ai.request.top_k", (double?)options?.TopK)
@@ -41,9 +37,10 @@ internal static class ChatSpan
             .SetTag("gen_ai.usage.output_tokens", usage?.OutputTokenCount)
             .SetTag("gen_ai.usage.cache_read.input_tokens", usage?.CachedInputTokenCount)
             .SetTag("gen_ai.usage.reasoning.output_tokens", usage?.ReasoningTokenCount);
-        if (usage?.AdditionalCounts?.TryGetValue("CacheCreationInputTokens", out var written) is true)
+        if (billed is { Written: > 0 and var written })
         {
-            span.SetTag("gen_ai.usage.cache_creation.input_tokens", written);
+            // The conventions have renamed the attribute, and dashboards know either name.
+            span.SetTag("gen_ai.usage.cache_write.input_tokens", written).SetTag("gen_ai.usage.cache_creation.input_tokens", written);
         }
 
         if (withContent)

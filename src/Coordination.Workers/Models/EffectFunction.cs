@@ -27,6 +27,8 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     /// <inheritdoc cref="EffectIntent.TargetCheck"/>
     public Func<CancellationToken, Task<string?>>? TargetCheck { get; init; }
 
+    public RepeatRules? Rules { get; init; }
+
     /// <summary>Converts the first result of a write when the model repeats the call in a later turn, and the call is therefore not made.</summary>
     public Func<object?, object?>? WhenDuplicate { get; init; }
 
@@ -50,7 +52,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
 
             if (session.Legacy is not { Reads: var reads })
             {
-                return await ScheduleAsync(session.Scheduler, first with { TargetCheck = TargetCheck }, arguments, call);
+                return await ScheduleAsync(session.Scheduler, first with { TargetCheck = TargetCheck, Rules = Rules }, arguments, call);
             }
 
             session.Legacy.Values.Calling(intent.Key);

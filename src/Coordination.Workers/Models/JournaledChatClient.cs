@@ -9,6 +9,10 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class JournaledChatClient(IChatClient inner, EffectSession session, ModelPrice? price) : DelegatingChatClient(inner)
 {
+    /// <summary>It is part of journal keys: rewording it makes a resumed step ask its model again.</summary>
+    private const string RepairCall =
+        "The arguments of that tool call were truncated or not valid JSON, so no call of that answer was made. Make the calls again, with complete and short arguments.";
+
     /// <summary>Whether disposing this client disposes the provider's client.</summary>
     public bool OwnsInner { get; init; } = true;
 
@@ -64,7 +68,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
     {
         var prompt = messages as IList<ChatMessage> ?? [.. messages];
         session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
-        var stream = new AnswerStream();
+        var stream = new AnswerStream(isLegacy: session.Legacy is not null);
         // A check must see the whole answer first. A broken stream suspends the step, which would leave an enclosing effect in doubt.
         var isLive = InnerClient.GetService<CheckedChatClient>() is null && EffectScope.Current is not { MustFinish: true };
         await foreach (var update in stream.PartsAsync(AnswerAsync(prompt, options, isLive ? stream : null, cancellationToken)))
@@ -87,15 +91,39 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         AnswerStream? stream = null
     )
     {
-        session.Suspension.ThrowIfRaised();
-        session.Swallowed.ThrowIfToldIn(prompt);
-        session.Models.ThrowIfWasteful();
-        var tries = new ModelTries(session, InnerClient, prompt, options, ModelRoute.Of(InnerClient, options, price))
+        var answer = await TryAsync(prompt);
+        if (ProviderAnswer.UnparsedCallIn(answer.Response) is not { } call)
         {
-            Check = AnswerCheck.Current(this),
-            Stream = stream,
-        };
-        return await tries.CallAsync(legacyFormat, cancellationToken);
+            return answer;
+        }
+
+        // No caller sees such a call, because function invocation would run the tool with its defaults.
+        if (stream is { HasBegun: true })
+        {
+            throw session.Suspension.Raise(session.ReplayNow("A streamed answer had a tool call with unusable arguments."));
+        }
+
+        answer = await TryAsync([.. prompt, new(ChatRole.Assistant, $"(a call of {call.Name})"), new(ChatRole.User, RepairCall)]);
+        return ProviderAnswer.UnparsedCallIn(answer.Response) is { } again
+            ? throw session.Models.Rejected(
+                PromptHash.OfMessages(prompt),
+                $"The model twice called a tool ({Text.Bounded(again.Name, 100)}) with arguments that were truncated or not valid JSON. No tool was run. If they are long, raise ChatOptions.MaxOutputTokens.",
+                answer.Response.FinishReason == ChatFinishReason.Length ? "length" : null
+            )
+            : answer;
+
+        Task<(ChatResponse Response, bool IsLegacy)> TryAsync(IList<ChatMessage> asked)
+        {
+            session.Suspension.ThrowIfRaised();
+            session.Swallowed.ThrowIfToldIn(asked);
+            session.Models.ThrowIfWasteful();
+            var tries = new ModelTries(session, InnerClient, asked, options, ModelRoute.Of(InnerClient, options, price))
+            {
+                Check = AnswerCheck.Current(this),
+                Stream = stream,
+            };
+            return tries.CallAsync(legacyFormat, cancellationToken);
+        }
     }
 
     /// <summary>Applies the check that the client has got from <c>WithCheck</c>, if any.</summary>

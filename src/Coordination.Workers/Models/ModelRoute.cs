@@ -25,6 +25,20 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
     /// <summary>Whether the client has <c>UseOpenTelemetry</c>, and its spans are collected.</summary>
     public bool IsInstrumented { get; init; }
 
+    public ProviderIdentity? Provider { get; init; }
+
+    public PriceLookup Lookup =>
+        new(To.Model, [.. Provider?.PricePrefixes ?? [], .. Backend is null ? [] : (string[])[Backend]], To.Provider);
+
+    /// <summary>The attributes that the OpenTelemetry conventions give every call of this model.</summary>
+    public KeyValuePair<string, object?>[] Tags =>
+        [
+            new("gen_ai.provider.name", Provider?.Name ?? To.Provider ?? "unknown"),
+            new("server.address", Server?.Host),
+            new("server.port", Server?.Port),
+            new("gen_ai.request.model", To.Model),
+        ];
+
     /// <summary>Names the model for people.</summary>
     public string Name => (To.Model ?? "an unnamed model") + (Backend is null ? "" : $" at '{Backend}'");
 
@@ -44,6 +58,7 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
                         var to = ModelAddress.Of(name, known?.ProviderName, known?.ProviderUri);
                         return new ModelRoute(index, to, marked?.Backend, (index == 0 ? price : null) ?? marked?.Price)
                         {
+                            Provider = ProviderIdentity.Of(model, known),
                             Server = known?.ProviderUri is { IsAbsoluteUri: true } server ? server : null,
                             IsInstrumented =
                                 (model.GetService<ActivitySource>() ?? client.GetService<ActivitySource>())?.HasListeners() is true,

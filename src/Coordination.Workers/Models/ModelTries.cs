@@ -150,7 +150,7 @@ internal sealed class ModelTries(
         }
 
         var continued = session.Conversations.Continued(prompt);
-        if (options?.ConversationId is { } stored)
+        if (options?.ConversationId is { } stored && !session.Conversations.CanMove(stored, prompt))
         {
             // Only its provider has a stored conversation.
             var owner = routes.ElementAtOrDefault(FallbackChatClient.OwnerOf(stored).Index) ?? routes[0];
@@ -172,38 +172,81 @@ internal sealed class ModelTries(
     )
     {
         var to = route.To;
-        var sent = routes.Count == 1 ? prompt : session.Conversations.For(to, route.Index == 0, prompt);
-        ChatResponse? fresh = null;
+        var (sent, sentOptions) = routes.Count == 1 ? (prompt, options) : session.Conversations.For(route, prompt, options);
+        ProviderAnswer? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
             Cancellation = cancellationToken,
             Prompt = parts,
             HasPartialResult = () => Stream is { HasBegun: true },
-            Model = new ModelCall(to.Model, to.Provider, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(prompt, options))
+            Model = new ModelCall(route.Lookup, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(sent, options))
             {
+                Operation = inner is EmbeddingCall ? EmbeddingCall.Operation : "chat",
+                Tags = route.Tags,
                 Route = new CallRoute(route.Index, route.Backend, route.Endpoint, hasFallback, Check is null ? null : Check.ReportTo)
                 {
                     Named = [.. routes.Select(one => one.Backend).OfType<string>()],
                 },
                 IsInstrumented = route.IsInstrumented,
-                Describe = (span, withContent) => ChatSpan.Describe(span, route, sent, options, fresh, withContent),
+                Describe = (span, withContent) => ChatSpan.Describe(span, fresh?.Usage, sent, options, fresh?.Response, withContent),
             },
         };
         session.Legacy?.Values.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
-            async (_, token) => RecordedResponse.Write(fresh = await AskAsync(token)),
+            async (_, token) => RecordedResponse.Write((fresh = await AskAsync(key, route, sent, sentOptions, token)).Response),
             probe: null,
             new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
         );
-        return (RecordedResponse.Read(answer, fresh), fresh is not null);
+        return (RecordedResponse.Read(answer, fresh?.Response), fresh is not null);
+    }
 
-        async Task<ChatResponse> AskAsync(CancellationToken token)
+    /// <summary>Calls the provider once.</summary>
+    /// <exception cref="CallFailedException">The provider has reported an error, wherever it has put it.</exception>
+    private async Task<ProviderAnswer> AskAsync(
+        ModelKey key,
+        ModelRoute route,
+        IList<ChatMessage> sent,
+        ChatOptions? sentOptions,
+        CancellationToken token
+    )
+    {
+        var scope = EffectScope.Current!;
+        ProviderAnswer answer;
+        try
         {
             var isWhole = Stream is null || AnswerStream.WasUnfinished(session.Find(key.Value));
-            var streamed = isWhole ? null : await Stream!.ReceiveAsync(() => inner.GetStreamingResponseAsync(sent, options, token), token);
-            return streamed ?? await inner.GetResponseAsync(sent, options, token);
+            if (
+                !isWhole
+                && await Stream!.ReceiveAsync(() => inner.GetStreamingResponseAsync(sent, sentOptions, token), token) is { } streamed
+            )
+            {
+                return streamed;
+            }
+
+            var response = await inner.GetResponseAsync(sent, sentOptions, token);
+            answer = ProviderAnswer.Of(response, response.RawRepresentation is { } raw ? [raw] : [], scope);
         }
+        catch (Exception error)
+            when (error is not (OperationCanceledException or TransientFailure)
+                && AnswerStream.IsProviders(error, scope)
+                && ProviderErrors.Of(scope.LastResponse, error) is { } thrown
+            )
+        {
+            throw new CallFailedException(CallErrors.Read(thrown, scope.RetryAfter), error);
+        }
+
+        if (answer.Failure is not { } failure)
+        {
+            return answer;
+        }
+
+        if (answer.Usage is { } usage && CostOf(answer, route) is { MicroUsd: var cost, Note: null })
+        {
+            scope.AddSpent(new Amount(cost, usage.Input + usage.Output));
+        }
+
+        throw new CallFailedException(CallErrors.Read(failure, scope.RetryAfter));
     }
 
     /// <summary>The recorded intent says which model has answered and why, so a replay reports the same.</summary>
@@ -218,7 +261,7 @@ internal sealed class ModelTries(
         var cause = arguments is null ? null : JsonNode.Parse(arguments)?[Cause]?.GetValue<string>();
         var candidates = usable.FindAll(route => (route.Index > 0) == (cause is not null));
         var route = candidates.Find(one => one.To == address) ?? candidates.Find(one => one.To.Model == address?.Model) ?? usable[0];
-        session.Conversations.Note(response, new Conversations.Origin(route.To, cause));
+        session.Conversations.Note(prompt, options?.ConversationId, response, new Conversations.Origin(route.To, cause));
         Check?.AnsweredBy(route.Index, route != usable[^1], cause);
         if (route.Index > 0)
         {
@@ -261,28 +304,26 @@ internal sealed class ModelTries(
     }
 
     /// <summary>Adds tokens and cost to the outcome. They stay unknown, not zero, if the provider reports no usage or the model has no price.</summary>
-    private JournalRecord WithUsage(JournalRecord record, ChatResponse response, ModelRoute route)
+    private JournalRecord WithUsage(JournalRecord record, ProviderAnswer answer, ModelRoute route)
     {
-        record = record with
-        {
-            Model = Text.Bounded(response.ModelId ?? "", 100),
-            Detail = AnswerNotes.Of(response, session.ModelKeys.HasSkippedAnswers),
-        };
-        if (response.Usage is not { } usage || usage is { InputTokenCount: null, OutputTokenCount: null })
-        {
-            return record;
-        }
-
-        // Cached tokens are counted within the input, and reasoning within the output. Anthropic reports what it writes to its cache separately.
-        var (input, output, to) = (usage.InputTokenCount ?? 0, usage.OutputTokenCount ?? 0, route.To);
-        var written = usage.AdditionalCounts?.GetValueOrDefault("CacheCreationInputTokens") ?? 0;
-        var known =
-            route.Price ?? session.Spending?.PriceOf(to.Model, to.Provider) ?? session.Spending?.PriceOf(response.ModelId, to.Provider);
+        var cost = CostOf(answer, route);
         return record with
         {
-            InputTokens = input,
-            OutputTokens = output,
-            CostMicroUsd = known?.Of(input, usage.CachedInputTokenCount ?? 0, output, written),
+            Model = Text.Bounded(answer.Response.ModelId ?? "", 100),
+            Detail = AnswerNotes.Of(answer.Response, session.ModelKeys.HasSkippedAnswers, cost?.Note),
+            InputTokens = answer.Usage?.Input,
+            OutputTokens = answer.Usage?.Output,
+            CostMicroUsd = cost?.MicroUsd,
         };
     }
+
+    private (long MicroUsd, string? Note)? CostOf(ProviderAnswer answer, ModelRoute route) =>
+        (
+            route.Price
+            ?? session.Spending?.PriceOf(route.Lookup)
+            ?? session.Spending?.PriceOf(route.Lookup with { Model = answer.Response.ModelId })
+        )
+            is { } price
+            ? answer.Usage?.CostAt(price)
+            : null;
 }

@@ -7,15 +7,23 @@ namespace Coordination.Workers;
 internal static class ToolArguments
 {
     /// <summary>Normalizes the arguments as the function binds them, so that <c>"100"</c> and <c>100</c> for an integer are the same argument.</summary>
-    public static JsonElement Of(AIFunction function, AIFunctionArguments arguments) =>
-        JsonSerializer.SerializeToElement(
-            arguments.ToDictionary(
-                argument => argument.Key,
-                argument => Bound(function, argument.Key, argument.Value),
-                StringComparer.Ordinal
-            ),
-            function.JsonSerializerOptions
+    public static JsonElement Of(AIFunction function, AIFunctionArguments arguments)
+    {
+        var bound = arguments.ToDictionary(
+            argument => argument.Key,
+            argument => Bound(function, argument.Key, argument.Value),
+            StringComparer.Ordinal
         );
+        try
+        {
+            return JsonSerializer.SerializeToElement(bound, function.JsonSerializerOptions);
+        }
+        catch (Exception error) when (error is NotSupportedException or InvalidOperationException)
+        {
+            // Source-generated options know only the function's own types.
+            return JsonSerializer.SerializeToElement(bound, ChatJson.Options);
+        }
+    }
 
     /// <summary>
     /// Returns why the arguments do not fit the function's method, for the model to read; null if they fit. The check precedes the intent, so it

@@ -47,7 +47,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         {
             context.Function = awaiting.Function;
             // An approval cannot repeat a call whose scope is used, so nobody is asked.
-            if (context.Function.GetService<EffectFunction>()?.HasUsedScope(context.Arguments) is not true)
+            if (KernelFunctions.Find<EffectFunction>(context.Function)?.HasUsedScope(context.Arguments) is not true)
             {
                 if (await approve(context.Function.Name, context.Arguments) is not { } number)
                 {
@@ -59,7 +59,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
             }
         }
 
-        if (context.Function.GetService<EffectFunction>() is null)
+        if (KernelFunctions.Find<EffectFunction>(context.Function) is null)
         {
             var tool = new EffectTool(context.Function.Name, EffectClass.Irreversible);
             context.Function = new EffectFunction(context.Function, tool, decision: null, session) { UndeclaredRepetition = repetition };
@@ -82,7 +82,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
             ? tools
             : [.. tools.Select(tool => tool is AIFunction function && RequiresApproval(tool) ? new AwaitsApproval(function) : tool)];
 
-    private static bool RequiresApproval(AITool tool) => tool.GetService<ApprovalRequiredAIFunction>() is not null;
+    private static bool RequiresApproval(AITool tool) => KernelFunctions.Find<ApprovalRequiredAIFunction>(tool) is not null;
 
     /// <summary>Hides the marker from the base class, which would end the conversation with a request for approval.</summary>
     private sealed class AwaitsApproval(AIFunction function) : DelegatingAIFunction(function)

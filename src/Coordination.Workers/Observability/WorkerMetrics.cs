@@ -44,8 +44,11 @@ internal sealed class WorkerMetrics : IDisposable
             "{dollar}",
             "Cost of model calls that have a known price, by model"
         );
+        GenAI = new GenAIMetrics(meter);
         renewFailures = meter.CreateCounter<long>("coordination.worker.renew_failures", "{request}", "Lease renewals that failed");
     }
+
+    public GenAIMetrics GenAI { get; }
 
     /// <summary>How many attempts were fenced since this process started.</summary>
     public long FencedTotal => Interlocked.Read(ref fencedTotal);

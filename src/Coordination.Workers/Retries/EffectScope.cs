@@ -50,6 +50,12 @@ internal sealed class EffectScope
     /// <summary>Whether a request of the call has got a successful HTTP status.</summary>
     public bool WasAnswered { get; set; }
 
+    /// <summary>For a model call, its last HTTP response; null if the last request has got none.</summary>
+    public ResponseTail? LastResponse { get; private set; }
+
+    public void Received(HttpResponseMessage? response) =>
+        LastResponse = Route is null || response is null ? null : ResponseTail.Of(response);
+
     /// <summary>Whether this call or one that encloses it holds a permit of the backend.</summary>
     public bool Holds(string backend) => Backend == backend || Outer?.Holds(backend) is true;
 

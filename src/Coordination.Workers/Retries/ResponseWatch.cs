@@ -43,6 +43,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
 
         response ??= value.Value?.GetType().GetProperty("Response");
         var answer = response?.GetValue(value.Value) as HttpResponseMessage;
+        EffectScope.Current?.Received(answer);
         EffectScope.Current?.Sent(answer?.RequestMessage?.Method);
         if (answer?.RequestMessage is { } request)
         {

@@ -30,6 +30,31 @@ public sealed class When_a_price_file_is_parsed
         prices["ranged"].ShouldBe(ModelPrice.FromUsd(1, 5) with { LongContext = new(32_000, second) });
     }
 
+    [Theory]
+    [InlineData("0.01", 10_000_000L)]
+    [InlineData("0.03", null)]
+    public void LiteLLM_s_one_hour_cache_service_tiers_and_uniform_search_fee_are_read(string largeSearch, long? perThousand)
+    {
+        var text = $$"""
+            { "m": { "input_cost_per_token": 2e-06, "output_cost_per_token": 1e-05, "cache_creation_input_token_cost_above_1hr": 4e-06,
+              "input_cost_per_token_priority": 4e-06, "output_cost_per_token_priority": 2e-05, "input_cost_per_token_flex": 1e-06, "output_cost_per_token_flex": 5e-06,
+              "search_context_cost_per_query": { "search_context_size_low": 0.01, "search_context_size_medium": 0.01, "search_context_size_high": {{largeSearch}} } } }
+            """;
+
+        PriceFile
+            .Parse(text, "prices.json")
+            .Prices["m"]
+            .ShouldBe(
+                ModelPrice.FromUsd(2, 10) with
+                {
+                    HourCacheWritePerMillion = 4_000_000,
+                    WebSearchPerThousand = perThousand,
+                    Priority = ModelPrice.FromUsd(4, 20),
+                    Flex = ModelPrice.FromUsd(1, 5),
+                }
+            );
+    }
+
     [Fact]
     public void A_zero_is_free_only_where_the_entry_shows_why()
     {

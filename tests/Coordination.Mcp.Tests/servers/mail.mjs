@@ -53,6 +53,10 @@ async function call({ id, params }, send, response) {
       return send(json({ id, error: { code: -32602, message: "No such address." } }));
     case "error":
       return reply({ ...text("No such address."), isError: true });
+    case "reply":
+      return reply(params.arguments.result);
+    case "unless-labelled":
+      return reply(existsSync("labelled") ? text("sent") : { ...text("No label."), isError: true });
     case "image":
       return reply({ content: [{ type: "image", mimeType: "image/png", data: "iVBORw0KGgo=" }] });
     case "status":
@@ -72,6 +76,7 @@ async function call({ id, params }, send, response) {
       return reply(text((await Promise.all(answers)).map((answer) => answer.error?.code).join()));
     }
     default:
+      if (params.name === "label") writeFileSync("labelled", "");
       return reply(text(`${params.name} ${number}`));
   }
 }
@@ -87,11 +92,17 @@ async function handle(message, send, response) {
     return send(json({ id, result: { protocolVersion: "2025-11-25", capabilities: { tools: {} }, serverInfo } }));
   }
   if (method !== "tools/list") return send(json({ id, error: { code: -32601, message: "Method not found" } }));
-  const [tools, page] = [JSON.parse(readFileSync("tools.json")), Number(params?.cursor ?? 0)];
-  send(json({ id, result: { tools: tools.slice(page, page + 1), nextCursor: page + 1 < tools.length ? `${page + 1}` : undefined } }));
+  // The cursor of the second page is the empty text.
+  const [tools, page] = [JSON.parse(readFileSync("tools.json")), params?.cursor === "" ? 1 : Number(params?.cursor ?? 0)];
+  const nextCursor = page + 1 >= tools.length ? undefined : page === 0 ? "" : `${page + 1}`;
+  send(json({ id, result: { tools: tools.slice(page, page + 1), nextCursor } }));
 }
 
 log("starts.log", { pid: process.pid, env: process.env });
+if (existsSync("lingering")) {
+  setInterval(() => {}, 1000);
+  process.on("SIGTERM", () => (log("signals.log", "SIGTERM"), process.exit()));
+}
 if (existsSync("broken")) {
   console.error(`cannot log in with ${process.env.MAIL_TOKEN}`);
   process.exit(7);

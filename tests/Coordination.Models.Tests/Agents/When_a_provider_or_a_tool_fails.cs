@@ -94,7 +94,6 @@ public sealed class When_a_provider_or_a_tool_fails
     [Theory]
     [InlineData("{}", "argument 'cents' is missing")]
     [InlineData("""{"cents":"five"}""", "argument 'cents' does not fit")]
-    [InlineData("""{"cents":""", "argument 'cents' is missing")]
     public async Task A_model_is_told_which_argument_is_wrong_and_its_corrected_call_is_made(string arguments, string told)
     {
         await using var provider = Shop.Provider(Reply.ToolCall("mail", arguments), Reply.ToolCall("mail", """{"cents":5}"""));

@@ -15,9 +15,9 @@ public sealed class When_an_answer_is_streamed
 {
     private static readonly CancellationToken Token = CancellationToken.None;
 
-    public static TheoryData<WireFormat> Formats => [.. Enum.GetValues<WireFormat>()];
+    public static TheoryData<WireFormat> Formats => [.. ScriptedProvider.Formats];
 
-    public static MatrixTheoryData<WireFormat, StreamFault> Faults => new(Enum.GetValues<WireFormat>(), Enum.GetValues<StreamFault>());
+    public static MatrixTheoryData<WireFormat, StreamFault> Faults => new(ScriptedProvider.Formats, Enum.GetValues<StreamFault>());
 
     [Theory, MemberData(nameof(Formats))]
     public async Task Each_part_arrives_before_the_provider_sends_the_next_and_the_whole_answer_is_recorded_with_its_cost(WireFormat format)

@@ -171,19 +171,15 @@ public sealed class When_a_model_has_a_fallback
     }
 
     [Fact, Trait("req", "UPS-07")]
-    public async Task A_stored_conversation_stays_with_the_provider_that_has_it()
+    public async Task A_conversation_that_an_earlier_call_has_stored_stays_with_its_provider()
     {
         var calls = 0;
-        await using var first = ScriptedProvider.Start(_ =>
-            ++calls == 1 ? Reply.ToolCall("refund", """{"cents":1}""")
-            : calls == 2 ? Reply.Error(ProviderError.ServerError)
-            : Reply.Text("done")
-        );
+        await using var first = ScriptedProvider.Start(_ => ++calls == 2 ? Reply.Error(ProviderError.ServerError) : Reply.Text("done"));
         await using var spare = ScriptedProvider.Start(_ => Reply.Text("spare"));
-        var context = new TestAgentContext();
-        var loop = context.ToolLoop(first.Client(WireFormat.OpenAIResponses).Or(spare.Client(WireFormat.Anthropic)));
+        var (context, chain) = (new TestAgentContext(), first.Client(WireFormat.OpenAIResponses).Or(spare.Client(WireFormat.Anthropic)));
+        var stored = (await context.Ask(chain, Shop.Prompt)).ConversationId;
 
-        (await loop.GetResponseAsync(Shop.Prompt, new() { Tools = [new Shop().RefundTool(context)] }, Token)).Text.ShouldBe("done");
+        (await context.Ask(chain, Shop.Prompt, new() { ConversationId = stored })).Text.ShouldBe("done");
 
         spare.Requests.ShouldBeEmpty();
     }

@@ -12,7 +12,7 @@ public sealed class ConversationTests
     private static readonly WebSource Source = new("https://example.com/stock", "Stock");
     private static readonly DataContent Image = new(new byte[] { 1, 2, 3 }, "image/png");
 
-    public static TheoryData<WireFormat> Formats => [.. Enum.GetValues<WireFormat>()];
+    public static TheoryData<WireFormat> Formats => [.. ScriptedProvider.Formats];
 
     public static TheoryData<WireFormat, bool> Clients =>
         new()

@@ -71,6 +71,9 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         return node.Op switch
         {
             Op.Read => await context.Read(name, new { value, isChanged = Change == Change.Reads }, _ => world.FreshAsync()),
+            Op.Model when node.N == 0 => string.Concat(
+                (await context.EmbeddingModel(provider).GenerateVectorAsync(name)).ToArray().Select(code => (char)code)
+            ),
             Op.Model => (await context.Ask(provider, [new(ChatRole.User, name)])).Text,
             Op.Stream => (await context.Model(provider).GetStreamingResponseAsync(name).ToChatResponseAsync()).Text,
             Op.NewId or Op.Delay => $"{context.NewId()}",
@@ -266,8 +269,14 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     private sealed record Turn(int Number, string Value);
 
     /// <summary>Calls the given tools and then mixes their results. Without tools it never gives the same answer twice.</summary>
-    private sealed class ScriptedModel(World world, string[] tools) : IChatClient
+    private sealed class ScriptedModel(World world, string[] tools) : IChatClient, IEmbeddingGenerator<string, Embedding<float>>
     {
+        public async Task<GeneratedEmbeddings<Embedding<float>>> GenerateAsync(
+            IEnumerable<string> values,
+            EmbeddingGenerationOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => [new Embedding<float>(world.Answer(await world.FreshAsync()).Select(letter => (float)letter).ToArray())];
+
         public async Task<ChatResponse> GetResponseAsync(
             IEnumerable<ChatMessage> messages,
             ChatOptions? options = null,

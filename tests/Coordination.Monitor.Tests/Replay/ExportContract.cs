@@ -31,7 +31,7 @@ public abstract class ExportContract(Recorder recorder)
                 var prompt = $"At {context.Now():O}, case {context.NewId()}, luck {context.NextRandom()}: {order.Text}";
                 return (await context.ToolLoop(model).GetResponseAsync(prompt, options, Cancel)).Text;
             };
-        var formats = Enum.GetValues<WireFormat>();
+        var formats = ScriptedProvider.Formats;
         var plan = Plan.Named("twelve");
         for (var i = 0; i < 12; i++)
         {

@@ -97,6 +97,11 @@ internal static class AnthropicRules
             case "text" when string.IsNullOrEmpty(block.Text("text")):
                 yield return new("empty-text", "messages: text content blocks must be non-empty");
                 break;
+            // https://github.com/experientiallabs/experiential/pull/801
+            case "tool_use"
+                when block.Text("id") is not { Length: > 0 } id || !id.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-'):
+                yield return new("call-id", $"{path}.tool_use.id: String should match pattern '^[a-zA-Z0-9_-]+$'");
+                break;
             // https://github.com/SEMOSS/Semoss/issues/2323
             case "image" when turn.Role == "assistant":
                 yield return new("image-role", $"messages.{turn.Index}.content: 'image' blocks are not permitted within assistant turns.");

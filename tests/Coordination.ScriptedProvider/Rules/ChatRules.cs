@@ -15,7 +15,15 @@ internal static class ChatRules
                 ),
             .. ToolResults(body.Items("messages")),
             .. Images(body.Items("messages")),
+            .. CallIds(body.Items("messages"), isMistral: headers.GetValueOrDefault("Host") == "api.mistral.ai"),
         ];
+
+    // https://github.com/vercel/ai/issues/5171, https://github.com/anomalyco/opencode/issues/1680
+    private static IEnumerable<Refusal> CallIds(JsonNode[] messages, bool isMistral) =>
+        from call in messages.SelectMany(message => message.Items("tool_calls"))
+        let id = call.Text("id") ?? ""
+        where isMistral ? id.Length != 9 || !id.All(char.IsAsciiLetterOrDigit) : id.Length is 0 or > 40
+        select new Refusal("call-id", $"Tool call id was {id}, which is not valid.");
 
     private static IEnumerable<Refusal> ToolResults(JsonNode[] messages)
     {

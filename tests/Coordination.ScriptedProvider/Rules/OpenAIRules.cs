@@ -11,7 +11,10 @@ internal static class OpenAIRules
     // https://github.com/continuedev/continue/issues/9973
     public static IEnumerable<Refusal> ApiKey(IReadOnlyDictionary<string, string> headers)
     {
-        if (headers.GetValueOrDefault("Authorization")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not ["Bearer", _])
+        if (
+            !headers.ContainsKey("api-key")
+            && headers.GetValueOrDefault("Authorization")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not ["Bearer", _]
+        )
             yield return new(
                 "api-key",
                 "You didn't provide an API key. You need to provide your API key in an Authorization header using Bearer auth (i.e. Authorization: Bearer YOUR_KEY)."

@@ -76,7 +76,13 @@ internal sealed class AnthropicWire : IWire
                     cache_creation_input_tokens = reply.Usage.CacheCreation,
                     cache_read_input_tokens = reply.Usage.CachedInput,
                     output_tokens = reply.Usage.Output,
-                    service_tier = "standard",
+                    cache_creation = new
+                    {
+                        ephemeral_5m_input_tokens = reply.Usage.CacheCreation - reply.Usage.HourCacheCreation,
+                        ephemeral_1h_input_tokens = reply.Usage.HourCacheCreation,
+                    },
+                    server_tool_use = new { web_search_requests = reply.Items.OfType<WebSearchItem>().Count(), web_fetch_requests = 0 },
+                    service_tier = reply.ServiceTier ?? "standard",
                 },
             }
         )!;

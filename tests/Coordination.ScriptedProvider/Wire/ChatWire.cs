@@ -58,7 +58,9 @@ internal sealed class ChatWire : IWire
                 (call, i) =>
                     new
                     {
-                        id = "call_" + Tokens.Hash(seed, i),
+                        id = request.Headers.GetValueOrDefault("Host") == "api.mistral.ai"
+                            ? Tokens.Hash(seed, i)[..9]
+                            : "call_" + Tokens.Hash(seed, i),
                         type = "function",
                         function = new { name = call.Name, arguments = call.Arguments },
                     }
@@ -95,17 +97,21 @@ internal sealed class ChatWire : IWire
                         finish_reason = finish,
                     },
                 },
-                usage = new
-                {
-                    prompt_tokens = reply.Usage.Input,
-                    completion_tokens = reply.Usage.Output,
-                    total_tokens = reply.Usage.Input + reply.Usage.Output,
-                    prompt_tokens_details = new { cached_tokens = reply.Usage.CachedInput },
-                    completion_tokens_details = new { reasoning_tokens = reply.Usage.Reasoning },
-                },
+                service_tier = reply.ServiceTier ?? "default",
+                usage = UsageOf(reply.Report == UsageReport.Zeros ? new Usage(0, 0) : reply.Usage, reply.Report),
             }
         )!;
     }
+
+    private static object UsageOf(Usage usage, UsageReport report) =>
+        new
+        {
+            prompt_tokens = usage.Input,
+            completion_tokens = usage.Output - (report == UsageReport.ReasoningApart ? usage.Reasoning : 0),
+            total_tokens = usage.Input + usage.Output,
+            prompt_tokens_details = new { cached_tokens = usage.CachedInput, cache_write_tokens = usage.CacheCreation },
+            completion_tokens_details = new { reasoning_tokens = usage.Reasoning },
+        };
 
     private static IEnumerable<object> Annotations(TextItem[] texts)
     {

@@ -6,29 +6,120 @@ namespace Coordination.Testing.Providers.Wire;
 /// <summary>The providers' error bodies.</summary>
 internal static class Errors
 {
-    public static JsonNode Body(WireFormat format, Refusal error) =>
+    public static JsonNode Body(WireFormat format, Refusal error, TimeSpan? retryAfter = null) =>
         JsonSerializer.SerializeToNode<object>(
-            format == WireFormat.Anthropic
+            format == WireFormat.Ollama ? new { error = error.Message }
+            : format == WireFormat.Gemini
+                ? new
+                {
+                    error = new
+                    {
+                        code = error.Status,
+                        message = error.Message,
+                        status = error.Type,
+                        details = RetryInfo(retryAfter),
+                    },
+                }
+            : format == WireFormat.Anthropic
                 ? new
                 {
                     type = "error",
                     error = new { type = error.Type, message = error.Message },
                     request_id = "req_" + Tokens.Hash(error.Message),
                 }
-                : new
+            : new
+            {
+                error = new
                 {
-                    error = new
-                    {
-                        message = error.Message,
-                        type = error.Type,
-                        param = error.Param,
-                        code = error.Code,
-                    },
-                }
+                    message = error.Message,
+                    type = error.Type,
+                    param = error.Param,
+                    code = error.Code,
+                },
+            }
         )!;
 
     public static Refusal Of(ProviderError error, ModelRequest request) =>
-        request.Format == WireFormat.Anthropic ? Anthropic(error, request.Model) : OpenAI(error, request);
+        request.Format switch
+        {
+            _ when error == ProviderError.PaymentRequired => Scripted(
+                402,
+                "unknown_error",
+                "Insufficient Balance",
+                "invalid_request_error"
+            ),
+            WireFormat.Anthropic => Anthropic(error, request.Model),
+            WireFormat.Gemini => Gemini(error),
+            _ => OpenAI(error, request),
+        };
+
+    /// <summary>The error as it arrives with HTTP 200. A gateway puts the status into the code.</summary>
+    public static JsonNode InsideSuccess(ModelRequest request, Refusal error) =>
+        request.Format switch
+        {
+            WireFormat.OpenAIChat => JsonSerializer.SerializeToNode(new { error = new { code = error.Status, message = error.Message } })!,
+            WireFormat.OpenAIResponses => JsonSerializer.SerializeToNode(
+                new
+                {
+                    id = "resp_failed",
+                    @object = "response",
+                    created_at = ChatWire.Created,
+                    status = "failed",
+                    model = request.Model,
+                    error = new { code = error.Code ?? error.Type, message = error.Message },
+                    output = new JsonArray(),
+                }
+            )!,
+            _ => Body(request.Format, error),
+        };
+
+    public static object AsEvent(WireFormat format, JsonNode body) =>
+        format == WireFormat.OpenAIResponses
+            ? new
+            {
+                type = "response.failed",
+                sequence_number = 0,
+                response = body,
+            }
+            : body;
+
+    // https://github.com/googleapis/googleapis/blob/master/google/rpc/error_details.proto
+    private static JsonArray RetryInfo(TimeSpan? delay) =>
+        delay is { TotalSeconds: var seconds }
+            ?
+            [
+                new JsonObject
+                {
+                    ["@type"] = "type.googleapis.com/google.rpc.RetryInfo",
+                    ["retryDelay"] = FormattableString.Invariant($"{seconds}s"),
+                },
+            ]
+            : [];
+
+    // https://ai.google.dev/gemini-api/docs/troubleshooting, https://github.com/JeffOtano/roni/pull/125
+    private static Refusal Gemini(ProviderError error) =>
+        error switch
+        {
+            ProviderError.QuotaExhausted => Scripted(429, "RESOURCE_EXHAUSTED", "Your prepayment credits are depleted."),
+            ProviderError.SpendingLimit => Scripted(
+                429,
+                "RESOURCE_EXHAUSTED",
+                "Your billing account has exceeded its monthly spending cap."
+            ),
+            ProviderError.RateLimited => Scripted(
+                429,
+                "RESOURCE_EXHAUSTED",
+                "You exceeded your current quota, please check your plan and billing details."
+            ),
+            ProviderError.ContextTooLong => Scripted(
+                400,
+                "INVALID_ARGUMENT",
+                "The input token count (1200000) exceeds the maximum number of tokens allowed (1048576)."
+            ),
+            ProviderError.ModelNotFound => Scripted(404, "NOT_FOUND", "The model is not found."),
+            ProviderError.ServerError => Scripted(500, "INTERNAL", "An internal error has occurred."),
+            _ => Scripted(503, "UNAVAILABLE", "The model is overloaded."),
+        };
 
     private static Refusal OpenAI(ProviderError error, ModelRequest request) =>
         error switch
@@ -38,6 +129,12 @@ internal static class Errors
                 "insufficient_quota",
                 "You exceeded your current quota, please check your plan and billing details.",
                 "insufficient_quota"
+            ),
+            ProviderError.SpendingLimit => Scripted(
+                429,
+                "insufficient_quota",
+                "You have no credits remaining.",
+                "credit_balance_exhausted"
             ),
             ProviderError.RateLimited => Scripted(
                 429,
@@ -82,6 +179,7 @@ internal static class Errors
                 "invalid_request_error",
                 "Your credit balance is too low to access the Anthropic API. Please go to Plans & Billing to upgrade or purchase credits."
             ),
+            ProviderError.SpendingLimit => Scripted(400, "invalid_request_error", "You have reached your specified API usage limits."),
             ProviderError.RateLimited => Scripted(
                 429,
                 "rate_limit_error",

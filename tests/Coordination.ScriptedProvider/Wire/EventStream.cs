@@ -17,7 +17,9 @@ internal static class EventStream
     {
         var (format, token, words) = (request.Format, context.RequestAborted, 0);
         context.Response.ContentType = "text/event-stream";
-        foreach (var next in StreamEvents.Of(request, answer))
+        foreach (
+            var next in reply.FailsInsideSuccess ? [new(Errors.AsEvent(format, answer))] : StreamEvents.Of(request, answer, reply.Report)
+        )
         {
             if (next.IsWord && reply.BeforeWord is { } pace)
                 await pace(words, token);
@@ -40,8 +42,11 @@ internal static class EventStream
         async Task WriteAsync(object data)
         {
             var json = JsonSerializer.SerializeToNode(data)!;
-            var name = format == WireFormat.OpenAIChat ? "" : $"event: {json.Type()}\n";
-            await context.Response.WriteAsync($"{name}data: {json.ToJsonString()}\n\n", token);
+            var name = format is WireFormat.OpenAIResponses or WireFormat.Anthropic ? $"event: {json.Type()}\n" : "";
+            await context.Response.WriteAsync(
+                format == WireFormat.Ollama ? $"{json.ToJsonString()}\n" : $"{name}data: {json.ToJsonString()}\n\n",
+                token
+            );
             await context.Response.Body.FlushAsync(token);
         }
     }

@@ -98,11 +98,12 @@ internal sealed class ResponsesWire : IWire
                 parallel_tool_calls = body.Flag("parallel_tool_calls") ?? true,
                 previous_response_id = body.Text("previous_response_id"),
                 store,
+                service_tier = reply.ServiceTier ?? "default",
                 tools = body.Items("tools"),
                 usage = new
                 {
                     input_tokens = reply.Usage.Input,
-                    input_tokens_details = new { cached_tokens = reply.Usage.CachedInput },
+                    input_tokens_details = new { cached_tokens = reply.Usage.CachedInput, cache_write_tokens = reply.Usage.CacheCreation },
                     output_tokens = reply.Usage.Output,
                     output_tokens_details = new { reasoning_tokens = reply.Usage.Reasoning },
                     total_tokens = reply.Usage.Input + reply.Usage.Output,

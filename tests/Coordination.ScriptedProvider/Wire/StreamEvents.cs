@@ -7,10 +7,12 @@ namespace Coordination.Testing.Providers.Wire;
 /// <summary>Splits a whole answer into the events that its provider streams: text by words, and a tool's arguments in fragments.</summary>
 internal static partial class StreamEvents
 {
-    public static IEnumerable<StreamEvent> Of(ModelRequest request, JsonNode answer) =>
+    public static IEnumerable<StreamEvent> Of(ModelRequest request, JsonNode answer, UsageReport report) =>
         request.Format switch
         {
-            WireFormat.OpenAIChat => Chat(answer, request.Json.At("stream_options").Flag("include_usage") is true),
+            WireFormat.OpenAIChat => Chat(answer, request.Json.At("stream_options").Flag("include_usage") is true, report),
+            WireFormat.Gemini => GeminiWire.Events(answer),
+            WireFormat.Ollama => OllamaWire.Events(answer),
             WireFormat.OpenAIResponses => Responses(answer)
                 .Select((next, i) => next with { Data = With(next.Data, new { sequence_number = i }) }),
             _ => Anthropic(answer),
@@ -27,10 +29,20 @@ internal static partial class StreamEvents
                 message = "The server had an error.",
                 sequence_number = 0,
             },
+            WireFormat.Gemini => new
+            {
+                error = new
+                {
+                    code = 503,
+                    message = "The model is overloaded.",
+                    status = "UNAVAILABLE",
+                },
+            },
+            WireFormat.Ollama => new { error = "an error was encountered while running the model" },
             _ => new { type = "error", error = new { type = "overloaded_error", message = "Overloaded" } },
         };
 
-    private static IEnumerable<StreamEvent> Chat(JsonNode answer, bool withUsage)
+    private static IEnumerable<StreamEvent> Chat(JsonNode answer, bool withUsage, UsageReport report)
     {
         var choice = answer.Items("choices")[0];
         var message = choice.At("message");
@@ -68,7 +80,7 @@ internal static partial class StreamEvents
                             finish_reason = finish,
                         },
                     },
-                    usage = (object?)null,
+                    usage = report == UsageReport.Cumulative ? answer.At("usage") : null,
                 }
             );
     }

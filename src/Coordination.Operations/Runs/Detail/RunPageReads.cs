@@ -96,7 +96,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             await reads.QueryAsync(
                 new Statement(
                     "SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint), CAST(coalesce(sum(output_tokens), 0) AS bigint), CAST(coalesce(sum(cost_micro_usd), 0) AS bigint), "
-                        + $"count(*), count(*) - count(cost_micro_usd) FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND model IS NOT NULL"
+                        + $"count(*), {CostNotes.CountUnknown} FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND model IS NOT NULL"
                         + (file.Moment is null ? "" : " AND at <= @until"),
                     [("run", file.Run.RunId, ColumnKind.Uuid), .. Until(file)]
                 ),

@@ -1,11 +1,12 @@
 import type { Payload, TranscriptCall, TranscriptEntry, TranscriptMessage, TranscriptOutcome, TranscriptTool } from '../api/types'
 import { Tag } from '../ui/Chip'
-import { bytes, compact, duration, money, pretty } from '../ui/format'
+import { bytes, compact, duration, pretty } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Json } from '../ui/Json'
 import { effectMark, words } from '../ui/marks'
 import { revealedText } from '../ui/revealed'
 import { Untrusted } from '../ui/Untrusted'
+import { callCost } from './calls'
 import css from './transcript.module.css'
 
 const Note = ({ text }: { text: string | null }) =>
@@ -24,7 +25,7 @@ const Figures = ({ outcome }: { outcome: TranscriptOutcome | null }) =>
         </span>
       )}
       {outcome.costMicroUsd !== null ? (
-        <span>{money(outcome.costMicroUsd)}</span>
+        <span>{callCost(outcome)}</span>
       ) : (
         outcome.inputTokens !== null && <span>cost unknown</span>
       )}

@@ -65,7 +65,7 @@ describe('the calls of a step', () => {
       row(1, 'outcome', { ...asked, key: 'A', costMicroUsd: 5 }),
       row(2, 'outcome', { ...asked, key: 'B', costMicroUsd: 7 }),
     ])
-    expect(spentOn(priced)).toEqual({ input: 20, output: 4, microUsd: 12, unknownCalls: 0 })
+    expect(spentOn(priced)).toEqual({ input: 20, output: 4, microUsd: 12, unknownCalls: 0, estimatedCalls: 0 })
     expect(spentOn([...priced, ...callsOf([row(3, 'outcome', { ...asked, key: 'C' })])])).toMatchObject({ microUsd: 12, unknownCalls: 1 })
     const timedOut = row(4, 'outcome', { class: 'pure', tool: 'model@1', code: 'TIMEOUT' })
     expect(spentOn(callsOf([timedOut]))).toMatchObject({ microUsd: 0, unknownCalls: 1 })

@@ -1,5 +1,5 @@
 import type { JournalRow, TranscriptEntry } from '../api/types'
-import { money } from '../ui/format'
+import { spendText } from '../ui/format'
 import { effectMark } from '../ui/marks'
 
 /** One call of a tool or a model, or something else that a step wrote into the journal: the announcement and the end of a call are one. */
@@ -25,8 +25,19 @@ const kindOf = (row: JournalRow): StepCall['kind'] =>
 /** A model call that ends without usage may have been billed, unless the provider refused it. */
 const isPaid = (row: JournalRow): boolean =>
   row.costMicroUsd !== null || row.inputTokens !== null || (row.kind === 'outcome' && isModel(row) && row.code !== 'RATE_LIMITED')
-export const rowCost = (row: JournalRow): string => (row.costMicroUsd !== null ? money(row.costMicroUsd) : isPaid(row) ? 'unknown' : '–')
-export const callCost = (call: StepCall): string => (call.costMicroUsd === null ? 'cost unknown' : money(call.costMicroUsd))
+
+interface Costed {
+  costMicroUsd: number | null
+  detail: string | null
+}
+/** A worker marks an inexact cost with one of two fixed sentences in the outcome's detail. */
+const sumOf = (calls: readonly Costed[]) => ({
+  microUsd: calls.reduce((sum, call) => sum + (call.costMicroUsd ?? 0), 0),
+  unknownCalls: calls.filter(call => call.costMicroUsd === null || call.detail?.includes('The cost is a lower bound.')).length,
+  estimatedCalls: calls.filter(call => call.detail?.includes('The cost is approximate.')).length,
+})
+export const rowCost = (row: JournalRow): string => (isPaid(row) ? spendText(sumOf([row])) : '–')
+export const callCost = (call: Costed): string => (call.costMicroUsd === null ? 'cost unknown' : spendText(sumOf([call])))
 
 const callOf = (row: JournalRow): StepCall => ({
   seqs: [row.seq],
@@ -63,15 +74,14 @@ export const callsOf = (rows: readonly JournalRow[]): readonly StepCall[] => {
 }
 
 /** Sums the paid calls of a step. The amount lacks the calls of unknown cost. */
-export const spentOn = (calls: readonly StepCall[]): { input: number; output: number; microUsd: number; unknownCalls: number } | null => {
+export const spentOn = (calls: readonly StepCall[]) => {
   const asked = calls.filter(call => call.paid)
   return asked.length === 0
     ? null
     : {
         input: asked.reduce((sum, call) => sum + (call.tokens?.[0] ?? 0), 0),
         output: asked.reduce((sum, call) => sum + (call.tokens?.[1] ?? 0), 0),
-        microUsd: asked.reduce((sum, call) => sum + (call.costMicroUsd ?? 0), 0),
-        unknownCalls: asked.filter(call => call.costMicroUsd === null).length,
+        ...sumOf(asked),
       }
 }
 
@@ -82,8 +92,7 @@ export const spentIn = (entries: readonly TranscriptEntry[]) => {
     calls: entries.filter(entry => entry.call).length,
     input: outcomes.reduce((sum, one) => sum + (one.inputTokens ?? 0), 0),
     output: outcomes.reduce((sum, one) => sum + (one.outputTokens ?? 0), 0),
-    microUsd: outcomes.reduce((sum, one) => sum + (one.costMicroUsd ?? 0), 0),
-    unknownCalls: outcomes.filter(one => one.costMicroUsd === null && one.code !== 'RATE_LIMITED').length,
+    ...sumOf(outcomes.filter(one => one.costMicroUsd !== null || one.code !== 'RATE_LIMITED')),
   }
 }
 

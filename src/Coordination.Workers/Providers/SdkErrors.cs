@@ -3,8 +3,8 @@ using System.Net;
 namespace Coordination.Workers;
 
 /// <summary>
-/// Inspects SDK exceptions. Those of OpenAI, Azure, AWS, Google and others are not an <see cref="HttpRequestException"/>, but carry the response's
-/// status in a member named <c>Status</c> or <c>StatusCode</c>, or wrap the connection error.
+/// Inspects SDK exceptions. They carry the response's status in a member named <c>Status</c> or <c>StatusCode</c>, or wrap the connection error.
+/// Google's derive from <see cref="HttpRequestException"/>, and hide its status with their own.
 /// </summary>
 internal static class SdkErrors
 {

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Microsoft.Extensions.AI;
+using static Coordination.Workers.SdkObjects;
+
+namespace Coordination.Workers;
+
+/// <summary>An SDK's answer after normalization, which happens once, before the journal records it.</summary>
+/// <param name="Response">The answer, with a finish reason, usage and call ids that mean the same for all providers.</param>
+/// <param name="Usage">What the provider bills; null if that is unknown.</param>
+/// <param name="Failure">Set if the answer is an error of the provider.</param>
+internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, ProviderFailure? Failure)
+{
+    /// <summary>The additional property of a tool call whose arguments are invalid or truncated. The journal stores it.</summary>
+    private const string Unparsed = "coordination:unparsed";
+
+    /// <summary>Gemini's finish reasons for a tool call that it could not produce. Its adapter reports them as an ordinary end without content.</summary>
+    private static readonly string[] FailedFinishes = ["MALFORMED_FUNCTION_CALL", "UNEXPECTED_TOOL_CALL", "MALFORMED_RESPONSE"];
+
+    /// <param name="response">What the SDK has returned. It is changed in place.</param>
+    /// <param name="raws">The SDK's own response, or the events of its stream.</param>
+    /// <param name="call">The call's scope.</param>
+    public static ProviderAnswer Of(ChatResponse response, IReadOnlyList<object> raws, EffectScope call)
+    {
+        response.FinishReason ??= raws.Select(FinishOf).LastOrDefault(finish => finish is not null);
+        var usage = ProviderUsage.Read(response, raws);
+        var contents = response.Messages.SelectMany(message => message.Contents).ToList();
+        var isEmpty = !contents.Exists(AnswerNotes.IsSubstantial);
+        var failure =
+            raws.Select(FailureIn).LastOrDefault(found => found is not null)
+            ?? (isEmpty || response.FinishReason is null ? ProviderErrors.Of(call.LastResponse, thrown: null) : null);
+        MarkUnparsed(contents, response.FinishReason);
+        IdentifyCalls(response, call.Key);
+        return new(
+            response,
+            usage,
+            failure is null ? null : failure with { MayBeBilled = failure.MayBeBilled || usage is not null || !isEmpty }
+        );
+    }
+
+    /// <summary>Returns the first tool call whose arguments must not reach its tool.</summary>
+    public static FunctionCallContent? UnparsedCallIn(ChatResponse response) =>
+        response
+            .Messages.SelectMany(message => message.Contents)
+            .OfType<FunctionCallContent>()
+            .FirstOrDefault(call => call.AdditionalProperties?.ContainsKey(Unparsed) is true);
+
+    /// <summary>Nine letters and digits are a valid id for every provider; Mistral accepts nothing else.</summary>
+    public static string CallId(string seed) => Digest.Of(seed)[..9];
+
+    /// <summary>The adapters set no finish reason for a Responses stream that ends incomplete, and for a prompt that Gemini has blocked.</summary>
+    private static ChatFinishReason? FinishOf(object raw) =>
+        TextAt(raw, "Response", "IncompleteStatusDetails", "Reason") switch
+        {
+            "max_output_tokens" => ChatFinishReason.Length,
+            "content_filter" => ChatFinishReason.ContentFilter,
+            _ => At(raw, "PromptFeedback", "BlockReason") is null ? null : ChatFinishReason.ContentFilter,
+        };
+
+    private static ProviderFailure? FailureIn(object raw)
+    {
+        var result = At(raw, "Response") ?? raw;
+        return TextAt(result, "Status") == "Failed"
+                ? ProviderErrors.Reported(TextAt(result, "Error", "Code"), TextAt(result, "Error", "Message"))
+            : TextAt(raw, "Candidates", "0", "FinishReason") is { } finish
+            && FailedFinishes.Contains(finish, StringComparer.OrdinalIgnoreCase)
+                ? ProviderErrors.Reported(finish, message: null)
+            : null;
+    }
+
+    /// <summary>Anthropic closes the JSON of a call that the token limit has cut, so a call at the end of a truncated answer counts as truncated.</summary>
+    private static void MarkUnparsed(List<AIContent> contents, ChatFinishReason? finish)
+    {
+        var truncated = finish == ChatFinishReason.Length ? contents.FindLast(AnswerNotes.IsSubstantial) : null;
+        foreach (var call in contents.OfType<FunctionCallContent>().Where(call => !call.InformationalOnly))
+        {
+            if (call == truncated || (call.Exception is { } error && !IsEmptyText(error)))
+            {
+                (call.AdditionalProperties ??= [])[Unparsed] = true;
+            }
+        }
+    }
+
+    /// <summary>Some servers send an empty text as the arguments of a tool without parameters.</summary>
+    private static bool IsEmptyText(Exception error) =>
+        (error.InnerException ?? error) is JsonException { Message: var message }
+        && (
+            message.Contains("does not contain any JSON tokens", StringComparison.Ordinal)
+            || message.Contains("ExpectedJsonTokens", StringComparison.Ordinal)
+        );
+
+    /// <summary>Gemini's ids are optional, and some servers give all calls of an answer the same one.</summary>
+    private static void IdentifyCalls(ChatResponse response, string key)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal) { "" };
+        foreach (var contents in response.Messages.Select(message => message.Contents))
+        {
+            for (var i = 0; i < contents.Count; i++)
+            {
+                if (contents[i] is FunctionCallContent { InformationalOnly: false } call && !seen.Add(call.CallId))
+                {
+                    var id = CallId($"{key} {seen.Count}");
+                    seen.Add(id);
+                    contents[i] = new FunctionCallContent(id, call.Name, call.Arguments)
+                    {
+                        AdditionalProperties = call.AdditionalProperties,
+                    };
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+using static Coordination.Workers.SdkObjects;
+
+namespace Coordination.Workers;
+
+/// <summary>Reads what a provider bills for an answer, from the SDK's usage and from what its adapter leaves in the raw response.</summary>
+internal static class ProviderUsage
+{
+    /// <summary>Where OpenAI's two formats, Anthropic and gateways in front of it report tokens written to the cache.</summary>
+    private static readonly string[][] CacheWrites =
+    [
+        ["prompt_tokens_details", "cache_write_tokens"],
+        ["input_tokens_details", "cache_write_tokens"],
+        ["cache_creation_input_tokens"],
+    ];
+
+    private static readonly string[] StandardTiers = ["default", "standard", "auto", "on_demand"];
+
+    /// <summary>Completes the response's usage, so that its output includes reasoning. Returns null if the provider has reported none, or only zeros.</summary>
+    /// <param name="response">The answer.</param>
+    /// <param name="raws">The SDK's response, or the events of its stream.</param>
+    public static ModelUsage? Read(ChatResponse response, IReadOnlyList<object> raws)
+    {
+        // Anthropic's stream has the details in its first event, and OpenAI's streams have them in their last.
+        var carriers = raws.Select(raw => At(raw, "Response") ?? At(raw, "Value", "Message") ?? raw).ToList();
+        var native = carriers.Select(one => At(one, "Usage")).LastOrDefault(usage => usage is not null);
+        var json = ProviderItems.Write(native)?["json"];
+        var usage = response.Usage ??= FromResponsesFormat(json);
+        if (usage is null or { InputTokenCount: null or <= 0, OutputTokenCount: null or <= 0, TotalTokenCount: null or <= 0 })
+        {
+            return null;
+        }
+
+        // Gemini counts what its own tools feed back to the model apart from the prompt.
+        var fromTools = Count(usage, "ToolUsePromptTokenCount");
+        var input = Math.Max(0, usage.InputTokenCount ?? 0) + fromTools;
+        var output = OutputOf(usage, input);
+        (usage.InputTokenCount, usage.OutputTokenCount) = (input, output);
+        var contents = response.Messages.SelectMany(message => message.Contents).ToList();
+        var reportedSearches = Count(usage, "WebSearchRequests");
+        return new ModelUsage(input, output)
+        {
+            Cached = usage.CachedInputTokenCount is > 0 and var cached ? cached : NumberIn(json, "prompt_cache_hit_tokens") ?? 0,
+            Written = CacheWrites.Select(path => NumberIn(json, path) ?? 0).Append(Count(usage, "CacheCreationInputTokens")).Max(),
+            WrittenForHour = NumberIn(json, "cache_creation", "ephemeral_1h_input_tokens") ?? 0,
+            Searches =
+                reportedSearches > 0
+                    ? reportedSearches
+                    : contents.OfType<WebSearchToolCallContent>().DistinctBy(call => call.CallId).Count(),
+            Tier = TierOf(json, carriers),
+            IsUncertain = fromTools > 0,
+            HasUnpricedParts =
+                input == 0
+                || (output == 0 && contents.Exists(content => content is TextContent { Text.Length: > 0 } or FunctionCallContent))
+                || HasSurcharge(usage, json)
+                || contents.Exists(IsBilledApart)
+                || carriers.Exists(one => At(one, "Candidates", "0", "GroundingMetadata", "WebSearchQueries", "0") is not null),
+        };
+    }
+
+    /// <summary>Adds a stream's report of usage to the earlier ones. A report that counts the prompt again is cumulative, and replaces them.</summary>
+    public static UsageDetails Combine(UsageDetails? earlier, UsageDetails next)
+    {
+        var sum = new UsageDetails();
+        if (earlier is not null && !(earlier.InputTokenCount > 0 && next.InputTokenCount > 0))
+        {
+            sum.Add(earlier);
+        }
+
+        sum.Add(next);
+        return sum;
+    }
+
+    /// <summary>Gemini and xAI count reasoning apart from the output, which shows in the total. OpenAI and Anthropic include it.</summary>
+    private static long OutputOf(UsageDetails usage, long input)
+    {
+        var (output, reasoning) = (Math.Max(0, usage.OutputTokenCount ?? 0), usage.ReasoningTokenCount ?? 0);
+        return input > 0 && usage.TotalTokenCount - input is { } rest && rest > output ? rest
+            : reasoning > output ? output + reasoning
+            : output;
+    }
+
+    /// <summary>The adapter of the Responses API drops the usage of a stream that ends incomplete or failed.</summary>
+    private static UsageDetails? FromResponsesFormat(JsonNode? usage) =>
+        NumberIn(usage, "total_tokens") is { } total && NumberIn(usage, "input_tokens") is { } input
+            ? new UsageDetails
+            {
+                InputTokenCount = input,
+                OutputTokenCount = NumberIn(usage, "output_tokens"),
+                TotalTokenCount = total,
+                CachedInputTokenCount = NumberIn(usage, "input_tokens_details", "cached_tokens"),
+                ReasoningTokenCount = NumberIn(usage, "output_tokens_details", "reasoning_tokens"),
+            }
+            : null;
+
+    private static string? TierOf(JsonNode? usage, List<object> carriers)
+    {
+        var named =
+            TextIn(usage, "service_tier")
+            ?? carriers
+                .Select(one =>
+                    TextAt(one, "ServiceTier") ?? TextAt(one, "UsageMetadata", "ServiceTier") ?? TextAt(one, "UsageMetadata", "TrafficType")
+                )
+                .LastOrDefault(tier => !string.IsNullOrEmpty(tier));
+        var tier = named?.ToLowerInvariant().Replace("on_demand_", "", StringComparison.Ordinal);
+        return
+            tier is null || StandardTiers.Contains(tier, StringComparer.Ordinal) || tier.EndsWith("unspecified", StringComparison.Ordinal)
+            ? null
+            : tier;
+    }
+
+    /// <summary>Audio has rates of its own, and Anthropic charges more for its fast mode and for inference in a chosen region.</summary>
+    private static bool HasSurcharge(UsageDetails usage, JsonNode? json) =>
+        usage.AdditionalCounts?.Any(count => count.Value > 0 && count.Key.Contains("Audio", StringComparison.Ordinal)) is true
+        || NumberIn(json, "prompt_tokens_details", "audio_tokens") > 0
+        || TextIn(json, "speed") == "fast"
+        || TextIn(json, "inference_geo") == "us";
+
+    private static bool IsBilledApart(AIContent content) =>
+        content is CodeInterpreterToolCallContent or ImageGenerationToolCallContent
+        || (content is DataContent media && (media.HasTopLevelMediaType("image") || media.HasTopLevelMediaType("audio")))
+        || content.RawRepresentation?.GetType().Name == "FileSearchCallResponseItem";
+
+    private static long Count(UsageDetails usage, string name) => usage.AdditionalCounts?.GetValueOrDefault(name) ?? 0;
+}
