@@ -76,6 +76,11 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
             List<AgentResponseUpdate> updates = [];
             await foreach (var update in agent.RunStreamingAsync(message, session, cancellationToken: cancellationToken))
             {
+                if (isWorkflow)
+                {
+                    AgentTurn.ThrowIfFailure(update);
+                }
+
                 if (factory.PublishAs is { } name)
                 {
                     context.Publish(update.Text, name);

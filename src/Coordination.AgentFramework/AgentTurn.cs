@@ -32,16 +32,6 @@ internal sealed record AgentTurn(string Text, List<ToolApprovalRequestContent> R
     /// <param name="isLegacy">Whether release 0.3 or older began the step, and has therefore answered every request.</param>
     public static AgentTurn OfWorkflow(List<AgentResponseUpdate> updates, bool prefersOutputs, bool isLegacy)
     {
-        if (updates.Select(ExceptionIn).FirstOrDefault(found => found is not null) is { } error)
-        {
-            ExceptionDispatchInfo.Throw(Unwrapped(error));
-        }
-
-        if (updates.Exists(update => update.Contents.Any(content => content is ErrorContent)))
-        {
-            throw NoAnswer();
-        }
-
         // An agent's request appears as its output, and again as the workflow's own. The workflow takes an answer to the first for a new input.
         var own = updates.FindAll(update => EventOf(update) == "RequestInfoEvent");
         var requests = (isLegacy || own.Count == 0 ? updates : own)
@@ -51,6 +41,20 @@ internal sealed record AgentTurn(string Text, List<ToolApprovalRequestContent> R
         // The updates of concurrent agents are interleaved.
         var inOrder = (outputs.Count > 0 ? outputs : updates).GroupBy(update => (update.AgentId, update.ResponseId)).SelectMany(one => one);
         return Of(inOrder.ToAgentResponse()) with { Requests = [.. requests] };
+    }
+
+    /// <summary>Throws the failure that an update of a workflow reports. The framework itself goes on after that of a nested workflow.</summary>
+    public static void ThrowIfFailure(AgentResponseUpdate update)
+    {
+        if (ExceptionIn(update) is { } error)
+        {
+            ExceptionDispatchInfo.Throw(Unwrapped(error));
+        }
+
+        if (update.Contents.Any(content => content is ErrorContent))
+        {
+            throw NoAnswer();
+        }
     }
 
     private static string? EventOf(AgentResponseUpdate update) => update.RawRepresentation?.GetType().Name;

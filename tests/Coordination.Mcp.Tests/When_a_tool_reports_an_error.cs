@@ -48,7 +48,7 @@ public sealed class When_a_tool_reports_an_error
     [InlineData("status")]
     public async Task A_model_repeats_it_three_times_until_another_write_intervenes(string tool)
     {
-        await using var site = await Site.PinnedAsync(send: NotDone);
+        await using var site = await Site.PinnedAsync(send: tool == "send" ? NotDone : null);
         var context = new TestAgentContext();
         var eight = Enumerable.Repeat<ToolCallItem[]>([new($"mail_{tool}", """{"to":"ada","act":"error"}""")], 8);
 

@@ -11,6 +11,9 @@ public sealed record Reply
 
     public UsageReport Report { get; init; }
 
+    /// <summary>Changes the answer's JSON, for a member that only one test needs.</summary>
+    public Action<System.Text.Json.Nodes.JsonNode>? Edit { get; init; }
+
     /// <summary>The service tier that answers, in the OpenAI formats and Anthropic's.</summary>
     public string? ServiceTier { get; init; }
 

@@ -138,7 +138,9 @@ public sealed class ScriptedProvider : IAsyncDisposable
                     ? (200, Errors.InsideSuccess(request, error), reply)
                     : (error.Status, Errors.Body(wire.Format, error, reply.RetryAfter), null);
             charges.Enqueue(Tariff.Of(reply));
-            return (200, wire.Write(request, reply), reply);
+            var answer = wire.Write(request, reply);
+            reply.Edit?.Invoke(answer);
+            return (200, answer, reply);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !context.RequestAborted.IsCancellationRequested)
         {

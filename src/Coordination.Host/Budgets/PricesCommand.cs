@@ -157,6 +157,10 @@ internal static class PricesCommand
             Output = Money.Usd(price.OutputPerMillion),
             CachedInput = Money.Usd(price.CachedInputPerMillion),
             CacheWrite = Money.Usd(price.CacheWritePerMillion),
+            HourCacheWrite = Money.Usd(price.HourCacheWritePerMillion),
+            WebSearchPerThousand = Money.Usd(price.WebSearchPerThousand),
+            Priority = price.Priority is { } priority ? Row(priority) : null,
+            Flex = price.Flex is { } flex ? Row(flex) : null,
             MaxOutputTokens = price.MaxOutputTokens,
             LongContext = price.LongContext is { } tier ? Row(tier.Price) with { AboveInputTokens = tier.AboveInputTokens } : null,
         };
@@ -179,6 +183,10 @@ internal static class PricesCommand
         public required decimal Output { get; init; }
         public decimal? CachedInput { get; init; }
         public decimal? CacheWrite { get; init; }
+        public decimal? HourCacheWrite { get; init; }
+        public decimal? WebSearchPerThousand { get; init; }
+        public PriceRow? Priority { get; init; }
+        public PriceRow? Flex { get; init; }
         public int? MaxOutputTokens { get; init; }
         public PriceRow? LongContext { get; init; }
     }

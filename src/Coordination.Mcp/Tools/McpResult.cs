@@ -46,7 +46,20 @@ public sealed class McpResult
     /// <param name="preface">A text that precedes the result.</param>
     internal object ForModel(bool isLegacy, string? preface = null)
     {
-        var contents = Json.At("content").AsItems().Select(block => (isLegacy ? null : ResourceOf(block)) ?? ContentOf(block)).ToList();
+        var blocks = Json.At("content").AsItems().ToList();
+        var namesFiles = blocks.Count(block => block.At("type").AsString() == "resource") > 1;
+        List<AIContent> contents = [];
+        foreach (var block in blocks)
+        {
+            var file = isLegacy ? null : ResourceOf(block);
+            if (file is not null && namesFiles)
+            {
+                contents.Add(new TextContent($"{block.At("resource").At("uri").AsString()}:"));
+            }
+
+            contents.Add(file ?? ContentOf(block));
+        }
+
         if (StructuredContent is { } structured && (contents.Count == 0 || !(isLegacy || IsRepeated(structured))))
         {
             contents.Add(new TextContent(structured.GetRawText()));
@@ -102,6 +115,7 @@ public sealed class McpResult
         return MediaOf(resource, "blob") switch
         {
             { MediaType: "application/pdf" } file => file,
+            { MediaType: "image/svg+xml" } drawing => new TextContent(Encoding.UTF8.GetString(drawing.Data.Span)),
             { } media when media.HasTopLevelMediaType("image") || media.HasTopLevelMediaType("audio") => media,
             { } file when (file.HasTopLevelMediaType("text") || file.MediaType == "application/json") && Utf8.IsValid(file.Data.Span) =>
                 new TextContent(Encoding.UTF8.GetString(file.Data.Span)),

@@ -100,7 +100,12 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
             );
         return tool.ErrorMeansNotDone && new McpResult(result) is { IsError: true } refusal
             ? throw new CallFailedException(
-                new(Certain: true, Retryable: false, ReasonCode.NonRetryable, $"The tool reported an error: {refusal.Text}")
+                new(
+                    Certain: true,
+                    Retryable: false,
+                    ReasonCode.NonRetryable,
+                    $"The tool reported an error: {refusal.Text} {refusal.StructuredContent}".TrimEnd()
+                )
             )
             : result;
     }

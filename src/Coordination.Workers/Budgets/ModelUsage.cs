@@ -17,10 +17,13 @@ internal sealed record ModelUsage(long Input, long Output)
     /// <summary>The service tier that has answered; null for the standard one.</summary>
     public string? Tier { get; init; }
 
+    /// <summary>What a gateway says that it has charged. It may lack what the seller behind the gateway bills directly.</summary>
+    public decimal? ReportedUsd { get; init; }
+
     /// <summary>Whether the provider bills something that no price describes, or has left out a count.</summary>
     public bool HasUnpricedParts { get; init; }
 
-    /// <summary>Whether the counts include tokens that the provider may not bill.</summary>
+    /// <summary>Whether the price or the counts may not be those that the provider bills.</summary>
     public bool IsUncertain { get; init; }
 
     /// <summary>Returns the cost in millionths of a US dollar, and one of <see cref="CostNotes"/> if it is not exact.</summary>
@@ -41,13 +44,22 @@ internal sealed record ModelUsage(long Input, long Output)
             (decimal)(price with { LongContext = null }).Of(Input - atHourRate, Cached, Output, Written - atHourRate)
             + (decimal)atHourRate * (hour ?? 0) / 1_000_000
             + (decimal)Searches * (standard.WebSearchPerThousand ?? 0) / 1_000;
+        if (ReportedUsd is > 0 and <= 10_000 and var reported && Money.Micro(reported) >= Math.Floor(cost))
+        {
+            return (Money.Micro(reported), null);
+        }
+
         var isLow =
             HasUnpricedParts
             || (Tier == "priority" && !fits)
             || (Written > atHourRate && price.CacheWritePerMillion is null)
             || (WrittenForHour > 0 && hour is null)
             || (Searches > 0 && standard.WebSearchPerThousand is null);
-        var mayBeHigh = IsUncertain || (Tier is not (null or "priority") && !fits) || (Cached > 0 && price.CachedInputPerMillion is null);
+        var mayBeHigh =
+            IsUncertain
+            || ReportedUsd is not null
+            || (Tier is not (null or "priority") && !fits)
+            || (Cached > 0 && price.CachedInputPerMillion is null);
         var isFree = standard is { InputPerMillion: 0, OutputPerMillion: 0 } && Searches == 0;
         var note =
             isFree ? null

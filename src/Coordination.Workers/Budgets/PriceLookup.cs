@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 /// <param name="Sdk">The SDK's name for the provider.</param>
 internal sealed record PriceLookup(string? Model, IReadOnlyList<string> Sellers, string? Sdk)
 {
+    public string? Undated => Model is null ? null : AnsweringModels.Undated(Model) ?? Model;
+
     /// <summary>A bare name in a list may have another seller's price, so the real provider's undated entry precedes it.</summary>
     public ModelPrice? In(IReadOnlyDictionary<string, ModelPrice> code, IReadOnlyDictionary<string, ModelPrice>? list)
     {

@@ -12,7 +12,8 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
     private const string QualityJudged = "quality";
 
     private readonly Lock gate = new();
-    private readonly List<(string Subject, EffectFailure Failure)> unanswered = [];
+    private readonly List<(PromptSubject Subject, EffectFailure Failure, int Number)> unanswered = [];
+    private int failed;
     private long wasted;
 
     public bool HasUnanswered
@@ -26,22 +27,31 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         }
     }
 
+    /// <summary>How many prompts have gone unanswered so far. A call notes it when it begins.</summary>
+    public int Failed => Volatile.Read(ref failed);
+
     /// <summary>A model has failed to answer these messages.</summary>
-    public void Unanswered(string subject, EffectFailure failure)
+    public void Unanswered(PromptSubject subject, EffectFailure failure)
     {
         lock (gate)
         {
-            unanswered.Add((subject, failure));
+            unanswered.Add((subject, failure, ++failed));
         }
     }
 
-    /// <summary>A fallback has answered the messages that another model failed on, so the step's result lacks nothing.</summary>
-    public void Answered(string subject)
+    /// <summary>
+    /// A fallback has answered the messages that another model failed on, so the step's result lacks nothing. A call that began before the failure and has other
+    /// instructions is no fallback, but a parallel task.
+    /// </summary>
+    public void Answered(PromptSubject subject, int failedBefore)
     {
         lock (gate)
         {
-            unanswered.FindAll(one => one.Subject == subject).ForEach(one => failures.Replaced(one.Failure));
-            unanswered.RemoveAll(one => one.Subject == subject);
+            var replaced = unanswered.FindAll(one =>
+                one.Subject == subject || (one.Subject.Messages == subject.Messages && one.Number <= failedBefore)
+            );
+            replaced.ForEach(one => failures.Replaced(one.Failure));
+            unanswered.RemoveAll(replaced.Contains);
         }
     }
 
@@ -65,14 +75,14 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
         );
     }
 
-    public EffectFailure Rejected(string subject, string problem, string? providerCode = null)
+    public EffectFailure Rejected(PromptSubject subject, string problem, string? providerCode = null)
     {
         var failure = new EffectFailure("model@1", ReasonCode.QualityRejected, retryable: false, detail: problem)
         {
             ProviderCode = providerCode,
         };
         Unanswered(subject, failure);
-        return failures.Add($"model:quality:{subject}", failure);
+        return failures.Add($"model:quality:{subject.Messages}", failure);
     }
 
     /// <summary>Throws if rejected responses have used more than their share of the run's token budget.</summary>
@@ -98,4 +108,13 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
             );
         }
     }
+}
+
+/// <summary>What a model is asked, whichever model it is.</summary>
+/// <param name="Messages">The hash of the messages.</param>
+/// <param name="Instructions">The instructions in the call's options.</param>
+internal sealed record PromptSubject(string Messages, string? Instructions)
+{
+    public static PromptSubject Of(IList<ChatMessage> prompt, ChatOptions? options) =>
+        new(PromptHash.OfMessages(prompt), options?.Instructions);
 }

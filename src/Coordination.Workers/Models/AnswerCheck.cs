@@ -11,11 +11,12 @@ internal sealed record Rejection(string Problem, string? ProviderCode = null);
 /// Asks until an answer passes its check. Each model of a chain gets one repair prompt, and then the next one is asked. The journaled client learns from
 /// <see cref="Current"/> which model to start with, also below a tool loop.
 /// </summary>
-internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? client)
+internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? client, ChatOptions? options)
 {
     private static readonly AsyncLocal<AnswerCheck?> Ambient = new();
 
     private readonly EffectScope? scope = EffectScope.Current;
+    private readonly int failedBefore = session.Models.Failed;
     private Action<bool?>? report;
     private (int Index, bool HasNext) answeredBy;
 
@@ -80,7 +81,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                 }
                 else
                 {
-                    throw session.Models.Rejected(PromptHash.OfMessages(messages), rejection.Problem, rejection.ProviderCode);
+                    throw session.Models.Rejected(PromptSubject.Of(messages, options), rejection.Problem, rejection.ProviderCode);
                 }
             }
         }
@@ -123,7 +124,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     {
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHash.OfMessages(messages));
+            session.Models.Answered(PromptSubject.Of(messages, options), failedBefore);
         }
 
         return response;

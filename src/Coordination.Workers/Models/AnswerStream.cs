@@ -160,7 +160,7 @@ internal sealed class AnswerStream(bool isLegacy)
         copy.Contents =
         [
             .. update
-                .Contents.Where(content => content is not UsageContent)
+                .Contents.Where(content => content is not UsageContent && !ProviderAnswer.IsVoid(content))
                 .Select(content =>
                     content is TextContent text
                         ? new TextContent(text.Text)

@@ -37,13 +37,14 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         // Ask<T> applies the client's check together with its own.
         if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)
         {
-            return await new AnswerCheck(session, this).AskAsync(prompt, JudgeAsync, "Answer again.");
+            return await new AnswerCheck(session, this, options).AskAsync(prompt, JudgeAsync, "Answer again.");
         }
 
+        var failedBefore = session.Models.Failed;
         var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken, stream);
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHash.OfMessages(prompt));
+            session.Models.Answered(PromptSubject.Of(prompt, options), failedBefore);
         }
 
         return response;
@@ -106,7 +107,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         answer = await TryAsync([.. prompt, new(ChatRole.Assistant, $"(a call of {call.Name})"), new(ChatRole.User, RepairCall)]);
         return ProviderAnswer.UnparsedCallIn(answer.Response) is { } again
             ? throw session.Models.Rejected(
-                PromptHash.OfMessages(prompt),
+                PromptSubject.Of(prompt, options),
                 $"The model twice called a tool ({Text.Bounded(again.Name, 100)}) with arguments that were truncated or not valid JSON. No tool was run. If they are long, raise ChatOptions.MaxOutputTokens.",
                 answer.Response.FinishReason == ChatFinishReason.Length ? "length" : null
             )

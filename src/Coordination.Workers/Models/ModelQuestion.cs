@@ -21,7 +21,11 @@ internal static class ModelQuestion
         options.ResponseFormat = StructuredOutput<T>.Format;
         var below = client.GetService<JournaledChatClient>();
         var value = default(T);
-        await new AnswerCheck(session, below).AskAsync(messages, JudgeAsync, "Answer again, with nothing but JSON of the given schema.");
+        await new AnswerCheck(session, below, options).AskAsync(
+            messages,
+            JudgeAsync,
+            "Answer again, with nothing but JSON of the given schema."
+        );
         return value!;
 
         async Task<(ChatResponse, bool, Rejection?)> JudgeAsync(IList<ChatMessage> prompt)

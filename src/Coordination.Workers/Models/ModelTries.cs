@@ -37,7 +37,7 @@ internal sealed class ModelTries(
         try
         {
             var response = session.ScheduleAsync(
-                new Request(RequestKind.Model, StopScopes.Models, hashes[0]) { Model = usable[0].To.Model },
+                new Request(RequestKind.Model, StopScopes.Models, hashes[0]) { Model = CallingAgent.Qualify(usable[0].To.Model) },
                 added => added with { Key = (found = TakeRecorded() ?? TakeOlder() ?? session.ModelKeys.TakeNew(hashes[0])).Value },
                 async call =>
                 {
@@ -130,7 +130,7 @@ internal sealed class ModelTries(
         session.ModelKeys.Release(key, route.To);
         if (error is EffectFailure failure)
         {
-            session.Models.Unanswered(PromptHash.OfMessages(prompt), failure);
+            session.Models.Unanswered(PromptSubject.Of(prompt, options), failure);
         }
     }
 
@@ -317,13 +317,17 @@ internal sealed class ModelTries(
         };
     }
 
-    private (long MicroUsd, string? Note)? CostOf(ProviderAnswer answer, ModelRoute route) =>
-        (
-            route.Price
-            ?? session.Spending?.PriceOf(route.Lookup)
-            ?? session.Spending?.PriceOf(route.Lookup with { Model = answer.Response.ModelId })
-        )
-            is { } price
-            ? answer.Usage?.CostAt(price)
-            : null;
+    private (long MicroUsd, string? Note)? CostOf(ProviderAnswer answer, ModelRoute route)
+    {
+        var (asked, answering) = (route.Lookup, route.Lookup with { Model = answer.Response.ModelId });
+        var (ofAsked, ofAnswering) = (route.Price ?? session.Spending?.PriceOf(asked), session.Spending?.PriceOf(answering));
+        if ((ofAsked ?? ofAnswering) is not { } price || answer.Usage is not { } usage)
+        {
+            return null;
+        }
+
+        // A deployment can have the name of one model and serve another.
+        var isOther = route.Price is null && ofAnswering is not null && ofAnswering != price && asked.Undated != answering.Undated;
+        return (usage with { IsUncertain = usage.IsUncertain || isOther }).CostAt(price);
+    }
 }

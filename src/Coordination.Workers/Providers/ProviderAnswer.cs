@@ -23,11 +23,21 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
     {
         response.FinishReason ??= raws.Select(FinishOf).LastOrDefault(finish => finish is not null);
         var usage = ProviderUsage.Read(response, raws);
+        foreach (var message in response.Messages.Where(message => message.Contents.Any(IsVoid)))
+        {
+            message.Contents = [.. message.Contents.Where(content => !IsVoid(content))];
+        }
+
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
         var isEmpty = !contents.Exists(AnswerNotes.IsSubstantial);
         var failure =
             raws.Select(FailureIn).LastOrDefault(found => found is not null)
-            ?? (isEmpty || response.FinishReason is null ? ProviderErrors.Of(call.LastResponse, thrown: null) : null);
+            ?? (isEmpty || response.FinishReason is null || raws.Count > 1 ? ProviderErrors.Of(call.LastResponse, thrown: null) : null)
+            ?? (
+                isEmpty && raws.Count == 1 && call.WasAnswered && response is { FinishReason: null, Usage: null }
+                    ? ProviderErrors.Reported("empty_response", message: null)
+                    : null
+            );
         MarkUnparsed(contents, response.FinishReason);
         IdentifyCalls(response, call.Key);
         return new(
@@ -44,6 +54,9 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
             .OfType<FunctionCallContent>()
             .FirstOrDefault(call => call.AdditionalProperties?.ContainsKey(Unparsed) is true);
 
+    /// <summary>Google's adapter turns a part with an empty text into content that, once recorded, becomes a message without parts.</summary>
+    public static bool IsVoid(AIContent content) => content.GetType() == typeof(AIContent) && At(content.RawRepresentation, "Text") is "";
+
     /// <summary>Nine letters and digits are a valid id for every provider; Mistral accepts nothing else.</summary>
     public static string CallId(string seed) => Digest.Of(seed)[..9];
 
@@ -59,7 +72,7 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
     private static ProviderFailure? FailureIn(object raw)
     {
         var result = At(raw, "Response") ?? raw;
-        return TextAt(result, "Status") == "Failed"
+        return TextAt(result, "Status") is "Failed" or "Cancelled"
                 ? ProviderErrors.Reported(TextAt(result, "Error", "Code"), TextAt(result, "Error", "Message"))
             : TextAt(raw, "Candidates", "0", "FinishReason") is { } finish
             && FailedFinishes.Contains(finish, StringComparer.OrdinalIgnoreCase)
@@ -67,10 +80,13 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
             : null;
     }
 
-    /// <summary>Anthropic closes the JSON of a call that the token limit has cut, so a call at the end of a truncated answer counts as truncated.</summary>
+    /// <summary>Anthropic closes the JSON of a call that the token limit or a filter has cut, so a call at the end of a truncated answer counts as truncated.</summary>
     private static void MarkUnparsed(List<AIContent> contents, ChatFinishReason? finish)
     {
-        var truncated = finish == ChatFinishReason.Length ? contents.FindLast(AnswerNotes.IsSubstantial) : null;
+        var truncated =
+            finish == ChatFinishReason.Length || finish == ChatFinishReason.ContentFilter
+                ? contents.FindLast(AnswerNotes.IsSubstantial)
+                : null;
         foreach (var call in contents.OfType<FunctionCallContent>().Where(call => !call.InformationalOnly))
         {
             if (call == truncated || (call.Exception is { } error && !IsEmptyText(error)))

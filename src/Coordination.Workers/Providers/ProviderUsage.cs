@@ -35,19 +35,22 @@ internal static class ProviderUsage
         // Gemini counts what its own tools feed back to the model apart from the prompt.
         var fromTools = Count(usage, "ToolUsePromptTokenCount");
         var input = Math.Max(0, usage.InputTokenCount ?? 0) + fromTools;
+        // Some gateways leave cache reads out of the input, as Anthropic's own format does.
+        input += usage.CachedInputTokenCount > input ? usage.CachedInputTokenCount.Value : 0;
         var output = OutputOf(usage, input);
         (usage.InputTokenCount, usage.OutputTokenCount) = (input, output);
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
-        var reportedSearches = Count(usage, "WebSearchRequests");
+        var searches = Count(usage, "WebSearchRequests") is > 0 and var reported
+            ? reported
+            : contents.OfType<WebSearchToolCallContent>().DistinctBy(call => call.CallId).Count();
         return new ModelUsage(input, output)
         {
             Cached = usage.CachedInputTokenCount is > 0 and var cached ? cached : NumberIn(json, "prompt_cache_hit_tokens") ?? 0,
             Written = CacheWrites.Select(path => NumberIn(json, path) ?? 0).Append(Count(usage, "CacheCreationInputTokens")).Max(),
             WrittenForHour = NumberIn(json, "cache_creation", "ephemeral_1h_input_tokens") ?? 0,
-            Searches =
-                reportedSearches > 0
-                    ? reportedSearches
-                    : contents.OfType<WebSearchToolCallContent>().DistinctBy(call => call.CallId).Count(),
+            Searches = searches,
+            ReportedUsd =
+                (In(json, "cost", "total_cost") ?? In(json, "cost")) is JsonValue cost && cost.TryGetValue(out decimal usd) ? usd : null,
             Tier = TierOf(json, carriers),
             IsUncertain = fromTools > 0,
             HasUnpricedParts =
@@ -55,7 +58,8 @@ internal static class ProviderUsage
                 || (output == 0 && contents.Exists(content => content is TextContent { Text.Length: > 0 } or FunctionCallContent))
                 || HasSurcharge(usage, json)
                 || contents.Exists(IsBilledApart)
-                || carriers.Exists(one => At(one, "Candidates", "0", "GroundingMetadata", "WebSearchQueries", "0") is not null),
+                || (searches == 0 && contents.Exists(CitesTheWeb))
+                || carriers.Exists(HasGeminiSurcharge),
         };
     }
 
@@ -110,12 +114,23 @@ internal static class ProviderUsage
             : tier;
     }
 
-    /// <summary>Audio has rates of its own, and Anthropic charges more for its fast mode and for inference in a chosen region.</summary>
+    /// <summary>Audio has rates of its own, and so have Perplexity's searches. Anthropic bills compaction apart, and charges more for its fast mode and for US inference.</summary>
     private static bool HasSurcharge(UsageDetails usage, JsonNode? json) =>
         usage.AdditionalCounts?.Any(count => count.Value > 0 && count.Key.Contains("Audio", StringComparison.Ordinal)) is true
         || NumberIn(json, "prompt_tokens_details", "audio_tokens") > 0
+        || NumberIn(json, "num_search_queries") > 0
+        || In(json, "iterations") is JsonArray { Count: > 1 }
         || TextIn(json, "speed") == "fast"
         || TextIn(json, "inference_geo") == "us";
+
+    private static bool HasGeminiSurcharge(object response) =>
+        At(response, "Candidates", "0", "GroundingMetadata", "WebSearchQueries", "0") is not null
+        || (At(response, "UsageMetadata", "PromptTokensDetails") as IEnumerable<object>)?.Any(part => TextAt(part, "Modality") == "AUDIO")
+            is true;
+
+    /// <summary>In Chat Completions, only its citations show that a model has searched.</summary>
+    private static bool CitesTheWeb(AIContent content) =>
+        content.Annotations?.Any(note => note is CitationAnnotation { Url: not null }) is true;
 
     private static bool IsBilledApart(AIContent content) =>
         content is CodeInterpreterToolCallContent or ImageGenerationToolCallContent

@@ -35,6 +35,49 @@ public sealed class A_provider_s_failure
         );
 
     [Fact]
+    public Task That_is_an_empty_object_or_a_cancelled_response_is_retried() =>
+        Task.WhenAll(
+            ShouldRecoverAsync(Sdk.Google, false, true, Done with { Edit = answer => answer.AsObject().Clear() }),
+            ShouldRecoverAsync(Sdk.OpenAIResponses, false, true, Done with { Edit = answer => answer.AsObject().Clear() }),
+            ShouldRecoverAsync(
+                Sdk.OpenAIResponses,
+                false,
+                true,
+                Reply.Text("half") with
+                {
+                    Edit = answer => answer["status"] = "cancelled",
+                }
+            )
+        );
+
+    [Fact]
+    public async Task Is_not_erased_by_a_parallel_call_with_other_instructions()
+    {
+        var failed = new TaskCompletionSource();
+        await using var provider = ScriptedProvider.Start(
+            async (request, token) =>
+            {
+                await (request.System == "a" ? Task.CompletedTask : failed.Task.WaitAsync(token));
+                return request.System == "a" ? Reply.Error(ProviderError.ContextTooLong) : Done;
+            }
+        );
+        await using var host = await Embedded.StartAsync();
+
+        var run = await host.SubmitAsync(async context =>
+        {
+            var (first, second) = (Ask("a"), Ask("b"));
+            await Shop.SwallowAsync(() => first, null!);
+            failed.TrySetResult();
+            return (await second).Text;
+
+            Task<ChatResponse> Ask(string instructions) =>
+                context.Ask(provider.Chat(Sdk.OpenAIChat), Shop.Prompt, new() { Instructions = instructions });
+        });
+
+        (await host.EndAsync(run)).Status.ShouldBe("failed");
+    }
+
+    [Fact]
     public async Task That_is_a_rate_limit_is_waited_for_without_counting()
     {
         var refusals = Enumerable.Repeat(Reply.Error(ProviderError.RateLimited, TimeSpan.FromSeconds(1)), 4).ToArray();

@@ -71,7 +71,12 @@ public sealed class A_tool_loop(Installation installation) : IClassFixture<Insta
     {
         foreach (
             var (arguments, finish) in ((string, Finish)[])
-                [("""{"customer": "c-1""", Finish.Truncated), ("", Finish.Truncated), ("{customer}", Finish.Complete)]
+                [
+                    ("""{"customer": "c-1""", Finish.Truncated),
+                    ("", Finish.Truncated),
+                    ("", Finish.Filtered),
+                    ("{customer}", Finish.Complete),
+                ]
         )
         {
             var broken = Reply.Of(new TextItem("One moment."), new ToolCallItem("cancel", arguments)) with { Finish = finish };

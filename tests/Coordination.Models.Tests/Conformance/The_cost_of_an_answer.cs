@@ -69,6 +69,27 @@ public sealed class The_cost_of_an_answer(Installation installation) : IClassFix
         }
     }
 
+    // https://openrouter.ai/docs/use-cases/usage-accounting, https://docs.perplexity.ai/api-reference/chat-completions-post,
+    // https://platform.claude.com/docs/en/build-with-claude/compaction, https://ai.google.dev/api/generate-content#UsageMetadata
+    [Theory]
+    [InlineData(Sdk.Gateway, "usage", "cost", "0.95", "$0.95")]
+    [InlineData(Sdk.Gateway, "usage", "cost", "0.0001", "about $0.003")]
+    [InlineData(Sdk.Gateway, "usage", "num_search_queries", "20", "at least $0.003")]
+    [InlineData(Sdk.Gateway, "usage", "prompt_tokens_details", """{"cached_tokens":100000}""", "$0.023")]
+    [InlineData(Sdk.Anthropic, "usage", "iterations", """[{"type":"compaction"},{"type":"message"}]""", "at least $0.003")]
+    [InlineData(Sdk.Google, "usageMetadata", "promptTokensDetails", """[{"modality":"AUDIO","tokenCount":900}]""", "at least $0.003")]
+    public async Task Follows_what_else_its_usage_reports(Sdk sdk, string usage, string member, string value, string expected)
+    {
+        await using var provider = Sdks.InTurn(
+            Plain with
+            {
+                Edit = answer => answer[usage]![member] = System.Text.Json.Nodes.JsonNode.Parse(value),
+            }
+        );
+
+        $"{await installation.CostAsync(provider.Chat(sdk), isStreamed: false, Sdks.FullPrice)}".ShouldBe(expected);
+    }
+
     [Fact]
     public async Task That_a_stream_repeats_reaches_the_agent_once()
     {

@@ -85,6 +85,22 @@ public sealed class A_hosted_workflow
     }
 
     [Fact]
+    public async Task Gives_agents_with_equal_prompts_their_own_answers_in_a_replay()
+    {
+        await using var provider = Sdks.InTurn(Reply.Text("first"), Reply.Text("second"));
+        var context = new TestAgentContext();
+        var (one, two) = (AskAsync("one"), AskAsync("two"));
+        string[] reversed = [await two, await one];
+
+        context = await context.NextAttemptAsync();
+
+        (await Task.WhenAll(AskAsync("two"), AskAsync("one"))).ShouldBe(reversed);
+
+        async Task<string> AskAsync(string name) =>
+            (await new ChatClientAgent(context.Model(provider.Chat(Sdk.OpenAIChat)), name: name).RunAsync("Write.")).Text;
+    }
+
+    [Fact]
     public async Task Or_agent_whose_prompt_is_blocked_fails_its_step()
     {
         await using var provider = Sdks.InTurn(Reply.Filtered());

@@ -83,7 +83,7 @@ internal sealed class GeminiWire : IWire
         return answer;
     }
 
-    /// <summary>Each chunk has one part and the usage so far. Only the last has the finish reason.</summary>
+    /// <summary>Each chunk has one part and the usage so far. Only the last has the finish reason, with an empty text.</summary>
     public static IEnumerable<StreamEvent> Events(JsonNode answer)
     {
         var parts = answer.Items("candidates").FirstOrDefault().At("content").Items("parts");
@@ -100,7 +100,7 @@ internal sealed class GeminiWire : IWire
         }
 
         var last = answer.DeepClone();
-        last["candidates"]?[0]!["content"]!["parts"] = new JsonArray();
+        last["candidates"]?[0]!["content"]!["parts"] = new JsonArray(new JsonObject { ["text"] = "" });
         yield return new(last, Finishes: true);
     }
 
