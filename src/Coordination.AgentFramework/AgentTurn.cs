@@ -22,7 +22,7 @@ internal sealed record AgentTurn(string Text, List<ToolApprovalRequestContent> R
     {
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
         var isRefused = response.FinishReason == ChatFinishReason.ContentFilter || contents.Exists(content => content is ErrorContent);
-        return isRefused && !contents.Exists(AnswerNotes.IsSubstantial)
+        return isRefused && !contents.Exists(ProviderAnswer.IsSubstantial)
             ? throw NoAnswer()
             : new(response.Text, [.. contents.OfType<ToolApprovalRequestContent>()]);
     }

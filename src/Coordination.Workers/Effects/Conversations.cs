@@ -40,18 +40,24 @@ internal sealed class Conversations
         stored.ContainsKey(conversation) && Continued(prompt) is not null;
 
     /// <summary>Returns the request as the model can accept it. What no model of this step has produced counts as the first model's.</summary>
-    public (IList<ChatMessage> Prompt, ChatOptions? Options) For(ModelRoute route, IList<ChatMessage> prompt, ChatOptions? options)
+    public (IList<ChatMessage> Prompt, ChatOptions? Options) For(
+        ModelAddress to,
+        bool isFirst,
+        bool hasStoredIt,
+        IList<ChatMessage> prompt,
+        ChatOptions? options
+    )
     {
-        if (options?.ConversationId is { } id && FallbackChatClient.OwnerOf(id).Index != route.Index && CanMove(id, prompt))
+        if (options?.ConversationId is { } id && !hasStoredIt && CanMove(id, prompt))
         {
             (prompt, options) = ([.. stored[id].All, .. prompt], options.Clone());
             options.ConversationId = null;
         }
 
-        return ForeignTurns.Adapt(prompt, options, route.To.Provider, IsForeign);
+        return ForeignTurns.Adapt(prompt, options, to.Provider, IsForeign);
 
         bool IsForeign(AIContent content) =>
-            MarkOf(content) is { } mark && (origins.GetValueOrDefault(mark) is { } origin ? origin.Model != route.To : route.Index > 0);
+            MarkOf(content) is { } mark && (origins.GetValueOrDefault(mark) is { } origin ? origin.Model != to : !isFirst);
     }
 
     private static string? MarkOf(AIContent content) =>

@@ -70,7 +70,12 @@ internal sealed class EffectCalls(
                 settle(new CallEnd(isMade, planned.Outcome));
             }
 
-            settings.Metrics.GenAI.CallEnded(planned);
+            // A client with its own telemetry reports these metrics itself.
+            if (planned is { Model: { IsInstrumented: false } model, Outcome: { } outcome })
+            {
+                settings.Metrics.GenAI.CallEnded(model.Operation, model.Tags, outcome);
+            }
+
             CallSpan.End(span, planned, settings);
         }
     }

@@ -113,8 +113,4 @@ internal sealed class ModelSpending(SessionSettings settings, StepJournal journa
 /// <summary>What a model is asked, whichever model it is.</summary>
 /// <param name="Messages">The hash of the messages.</param>
 /// <param name="Instructions">The instructions in the call's options.</param>
-internal sealed record PromptSubject(string Messages, string? Instructions)
-{
-    public static PromptSubject Of(IList<ChatMessage> prompt, ChatOptions? options) =>
-        new(PromptHash.OfMessages(prompt), options?.Instructions);
-}
+internal sealed record PromptSubject(string Messages, string? Instructions);

@@ -81,7 +81,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                 }
                 else
                 {
-                    throw session.Models.Rejected(PromptSubject.Of(messages, options), rejection.Problem, rejection.ProviderCode);
+                    throw session.Models.Rejected(PromptHash.SubjectOf(messages, options), rejection.Problem, rejection.ProviderCode);
                 }
             }
         }
@@ -124,7 +124,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     {
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptSubject.Of(messages, options), failedBefore);
+            session.Models.Answered(PromptHash.SubjectOf(messages, options), failedBefore);
         }
 
         return response;

@@ -16,16 +16,8 @@ internal static class AnswerNotes
     public static string? Of(ChatResponse response, bool hasDiverged, string? costNote)
     {
         var isTruncated = response.FinishReason == ChatFinishReason.Length || response.FinishReason == ChatFinishReason.ContentFilter;
-        var isEmpty = !response.Messages.SelectMany(message => message.Contents).Any(IsSubstantial);
+        var isEmpty = !response.Messages.SelectMany(message => message.Contents).Any(ProviderAnswer.IsSubstantial);
         string?[] notes = [isTruncated ? Truncated : null, isEmpty ? Empty : null, hasDiverged ? Diverged : null, costNote];
         return string.Join(' ', notes.OfType<string>()) is { Length: > 0 } text ? text : null;
     }
-
-    public static bool IsSubstantial(AIContent content) =>
-        content switch
-        {
-            TextContent text => !string.IsNullOrWhiteSpace(text.Text),
-            TextReasoningContent or UsageContent or ErrorContent => false,
-            _ => true,
-        };
 }

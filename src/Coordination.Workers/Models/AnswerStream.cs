@@ -115,7 +115,12 @@ internal sealed class AnswerStream(bool isLegacy)
 
         var response = updates.ToChatResponse();
         response.Usage = usage;
-        var answer = ProviderAnswer.Of(response, [.. updates.Select(update => update.RawRepresentation).OfType<object>()], scope);
+        var answer = ProviderAnswer.Of(
+            response,
+            [.. updates.Select(update => update.RawRepresentation).OfType<object>()],
+            scope.Key,
+            scope.LastResponse
+        );
         // An SDK ends its stream normally when a proxy closes it early, and may skip an error event. Hand-written clients often set no finish reason.
         var isFromSdk = updates.Count == 0 ? scope.WasAnswered : updates.Exists(update => update.RawRepresentation is not null);
         return answer.Failure is { } failure ? throw Failure(failure, null)

@@ -130,7 +130,7 @@ internal sealed class ModelTries(
         session.ModelKeys.Release(key, route.To);
         if (error is EffectFailure failure)
         {
-            session.Models.Unanswered(PromptSubject.Of(prompt, options), failure);
+            session.Models.Unanswered(PromptHash.SubjectOf(prompt, options), failure);
         }
     }
 
@@ -172,7 +172,9 @@ internal sealed class ModelTries(
     )
     {
         var to = route.To;
-        var (sent, sentOptions) = routes.Count == 1 ? (prompt, options) : session.Conversations.For(route, prompt, options);
+        var hasStoredIt = options?.ConversationId is { } stored && FallbackChatClient.OwnerOf(stored).Index == route.Index;
+        var (sent, sentOptions) =
+            routes.Count == 1 ? (prompt, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, prompt, options);
         ProviderAnswer? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
@@ -225,7 +227,7 @@ internal sealed class ModelTries(
             }
 
             var response = await inner.GetResponseAsync(sent, sentOptions, token);
-            answer = ProviderAnswer.Of(response, response.RawRepresentation is { } raw ? [raw] : [], scope);
+            answer = ProviderAnswer.Of(response, response.RawRepresentation is { } raw ? [raw] : [], scope.Key, scope.LastResponse);
         }
         catch (Exception error)
             when (error is not (OperationCanceledException or TransientFailure)

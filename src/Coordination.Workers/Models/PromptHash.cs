@@ -60,6 +60,9 @@ internal static class PromptHash
     /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>
     public static string OfMessages(IList<ChatMessage> prompt) => Hash(Basic(prompt, options: null));
 
+    public static PromptSubject SubjectOf(IList<ChatMessage> prompt, ChatOptions? options) =>
+        new(OfMessages(prompt), options?.Instructions);
+
     /// <summary>Removes the wording of failed tool calls from the prompt, and returns it.</summary>
     public static JsonObject AsHashed(JsonObject whole)
     {

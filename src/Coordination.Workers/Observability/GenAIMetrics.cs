@@ -21,18 +21,20 @@ internal sealed class GenAIMetrics(Meter meter)
         new InstrumentAdvice<long> { HistogramBucketBoundaries = [.. Enumerable.Range(0, 14).Select(power => 1L << (2 * power))] }
     );
 
-    /// <summary>A client with its own telemetry reports these metrics itself.</summary>
-    public void CallEnded(PlannedCall call)
+    /// <param name="operation">The operation's name in the conventions.</param>
+    /// <param name="request">The attributes of the provider and the request.</param>
+    /// <param name="outcome">How the try has ended.</param>
+    public void CallEnded(string operation, KeyValuePair<string, object?>[] request, JournalRecord outcome)
     {
-        if (call is not { Model: { IsInstrumented: false } model, Outcome: { } outcome } || !(duration.Enabled || tokens.Enabled))
+        if (!duration.Enabled && !tokens.Enabled)
         {
             return;
         }
 
         KeyValuePair<string, object?>[] all =
         [
-            new("gen_ai.operation.name", model.Operation),
-            .. model.Tags,
+            new("gen_ai.operation.name", operation),
+            .. request,
             new("gen_ai.response.model", outcome.Model),
             new("error.type", outcome.Code),
         ];
@@ -41,7 +43,7 @@ internal sealed class GenAIMetrics(Meter meter)
         if (outcome is { Model: not null, InputTokens: { } input })
         {
             tokens.Record(input, [.. tags, new("gen_ai.token.type", "input")]);
-            if (model.Operation != EmbeddingCall.Operation)
+            if (operation == "chat")
             {
                 tokens.Record(outcome.OutputTokens ?? 0, [.. tags, new("gen_ai.token.type", "output")]);
             }

@@ -64,7 +64,8 @@ internal static class ForeignTurns
         string Rename(string original)
         {
             var id = ProviderAnswer.CallId($"{original} {calls++}");
-            renamed.GetOrAdd(original).Enqueue(id);
+            renamed.TryAdd(original, new Queue<string>());
+            renamed[original].Enqueue(id);
             return id;
         }
     }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.AI;
 using static Coordination.Workers.SdkObjects;
@@ -18,28 +20,29 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
 
     /// <param name="response">What the SDK has returned. It is changed in place.</param>
     /// <param name="raws">The SDK's own response, or the events of its stream.</param>
-    /// <param name="call">The call's scope.</param>
-    public static ProviderAnswer Of(ChatResponse response, IReadOnlyList<object> raws, EffectScope call)
+    /// <param name="key">The call's key, from which missing ids are derived.</param>
+    /// <param name="http">The call's last HTTP response, if it was observed.</param>
+    public static ProviderAnswer Of(ChatResponse response, IReadOnlyList<object> raws, string key, ResponseTail? http)
     {
         response.FinishReason ??= raws.Select(FinishOf).LastOrDefault(finish => finish is not null);
-        var usage = ProviderUsage.Read(response, raws);
+        var usage = ProviderUsage.Read(response, raws, http);
         foreach (var message in response.Messages.Where(message => message.Contents.Any(IsVoid)))
         {
             message.Contents = [.. message.Contents.Where(content => !IsVoid(content))];
         }
 
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
-        var isEmpty = !contents.Exists(AnswerNotes.IsSubstantial);
+        var isEmpty = !contents.Exists(IsSubstantial);
         var failure =
             raws.Select(FailureIn).LastOrDefault(found => found is not null)
-            ?? (isEmpty || response.FinishReason is null || raws.Count > 1 ? ProviderErrors.Of(call.LastResponse, thrown: null) : null)
+            ?? (isEmpty || response.FinishReason is null || raws.Count > 1 ? ProviderErrors.Of(http, thrown: null) : null)
             ?? (
-                isEmpty && raws.Count == 1 && call.WasAnswered && response is { FinishReason: null, Usage: null }
+                isEmpty && raws.Count == 1 && http is not null && response is { FinishReason: null, Usage: null }
                     ? ProviderErrors.Reported("empty_response", message: null)
                     : null
             );
         MarkUnparsed(contents, response.FinishReason);
-        IdentifyCalls(response, call.Key);
+        IdentifyCalls(response, key);
         return new(
             response,
             usage,
@@ -57,8 +60,17 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
     /// <summary>Google's adapter turns a part with an empty text into content that, once recorded, becomes a message without parts.</summary>
     public static bool IsVoid(AIContent content) => content.GetType() == typeof(AIContent) && At(content.RawRepresentation, "Text") is "";
 
+    /// <summary>Whether the content is a part of the answer, as opposed to reasoning, usage or an error.</summary>
+    public static bool IsSubstantial(AIContent content) =>
+        content switch
+        {
+            TextContent text => !string.IsNullOrWhiteSpace(text.Text),
+            TextReasoningContent or UsageContent or ErrorContent => false,
+            _ => true,
+        };
+
     /// <summary>Nine letters and digits are a valid id for every provider; Mistral accepts nothing else.</summary>
-    public static string CallId(string seed) => Digest.Of(seed)[..9];
+    public static string CallId(string seed) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(seed)))[..9];
 
     /// <summary>The adapters set no finish reason for a Responses stream that ends incomplete, and for a prompt that Gemini has blocked.</summary>
     private static ChatFinishReason? FinishOf(object raw) =>
@@ -84,9 +96,7 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
     private static void MarkUnparsed(List<AIContent> contents, ChatFinishReason? finish)
     {
         var truncated =
-            finish == ChatFinishReason.Length || finish == ChatFinishReason.ContentFilter
-                ? contents.FindLast(AnswerNotes.IsSubstantial)
-                : null;
+            finish == ChatFinishReason.Length || finish == ChatFinishReason.ContentFilter ? contents.FindLast(IsSubstantial) : null;
         foreach (var call in contents.OfType<FunctionCallContent>().Where(call => !call.InformationalOnly))
         {
             if (call == truncated || (call.Exception is { } error && !IsEmptyText(error)))

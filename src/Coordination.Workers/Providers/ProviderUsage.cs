@@ -20,7 +20,8 @@ internal static class ProviderUsage
     /// <summary>Completes the response's usage, so that its output includes reasoning. Returns null if the provider has reported none, or only zeros.</summary>
     /// <param name="response">The answer.</param>
     /// <param name="raws">The SDK's response, or the events of its stream.</param>
-    public static ModelUsage? Read(ChatResponse response, IReadOnlyList<object> raws)
+    /// <param name="http">The HTTP response, if it was observed.</param>
+    public static ModelUsage? Read(ChatResponse response, IReadOnlyList<object> raws, ResponseTail? http)
     {
         // Anthropic's stream has the details in its first event, and OpenAI's streams have them in their last.
         var carriers = raws.Select(raw => At(raw, "Response") ?? At(raw, "Value", "Message") ?? raw).ToList();
@@ -58,7 +59,13 @@ internal static class ProviderUsage
                 || (output == 0 && contents.Exists(content => content is TextContent { Text.Length: > 0 } or FunctionCallContent))
                 || HasSurcharge(usage, json)
                 || contents.Exists(IsBilledApart)
-                || (searches == 0 && contents.Exists(CitesTheWeb))
+                || (
+                    searches == 0
+                    && (contents.Exists(CitesTheWeb) || http?.Text.Contains("\"url_citation\"", StringComparison.Ordinal) is true)
+                )
+                || raws.Select(raw => At(raw, "Value", "Usage"))
+                    .OfType<object>()
+                    .Any(last => HasSurcharge(usage, ProviderItems.Write(last)?["json"]))
                 || carriers.Exists(HasGeminiSurcharge),
         };
     }
@@ -128,7 +135,7 @@ internal static class ProviderUsage
         || (At(response, "UsageMetadata", "PromptTokensDetails") as IEnumerable<object>)?.Any(part => TextAt(part, "Modality") == "AUDIO")
             is true;
 
-    /// <summary>In Chat Completions, only its citations show that a model has searched.</summary>
+    /// <summary>In Chat Completions, only its citations show that a model has searched. The SDK drops them from a stream.</summary>
     private static bool CitesTheWeb(AIContent content) =>
         content.Annotations?.Any(note => note is CitationAnnotation { Url: not null }) is true;
 

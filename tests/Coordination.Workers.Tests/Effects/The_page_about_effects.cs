@@ -214,10 +214,14 @@ public sealed partial class The_page_about_effects
     {
         string[] pages = ["effects", "retries", "models", "journal", "suspensions"];
         static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
-        string[] tests = [nameof(The_page_about_effects), nameof(A_sleep_in_a_test)];
-        var code = Lines(
-            string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.Workers.Tests/Effects/{test}.cs"))))
-        );
+        string[] tests =
+        [
+            $"Workers.Tests/Effects/{nameof(The_page_about_effects)}",
+            $"Workers.Tests/Effects/{nameof(A_sleep_in_a_test)}",
+            "Models.Tests/Frameworks/A_hosted_workflow",
+            "Models.Tests/Frameworks/A_Semantic_Kernel",
+        ];
+        var code = Lines(string.Concat(tests.Select(test => File.ReadAllText(Repository.Path($"tests/Coordination.{test}.cs")))));
         var blocks = pages
             .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/guides/{page}.md"))))
             .Select(match => match.Groups["code"].Value)
