@@ -1,0 +1,29 @@
+using System.Data.Common;
+
+namespace Coordination.Persistence;
+
+/// <summary>Runs <see cref="Sql"/>, and reads its result as <see cref="Row"/>s.</summary>
+internal static class SqlQueries
+{
+    public static Task<IReadOnlyList<T>> QueryAsync<T>(
+        this IUnitOfWorkFactory units,
+        Sql query,
+        Func<Row, T> read,
+        CancellationToken cancellationToken
+    ) => units.QueryAsync(query.For(units.Dialect), units.Dialect.ByName(read), cancellationToken);
+
+    public static Task<int> ExecuteAsync(this IUnitOfWorkFactory units, Sql command, CancellationToken cancellationToken) =>
+        units.ExecuteAsync(command.For(units.Dialect), cancellationToken);
+
+    public static ValueTask<IReadOnlyList<T>> QueryAsync<T>(
+        this IUnitOfWork work,
+        Sql query,
+        Func<Row, T> read,
+        CancellationToken cancellationToken
+    ) => work.QueryAsync(query.For(work.Dialect), work.Dialect.ByName(read), cancellationToken);
+
+    public static void Execute(this IUnitOfWork work, Sql command) => work.Execute(command.For(work.Dialect));
+
+    /// <summary>Adapts a reader of rows to a method that takes a <see cref="Statement"/>.</summary>
+    public static Func<DbDataReader, T> ByName<T>(this SqlDialect dialect, Func<Row, T> read) => reader => read(new Row(dialect, reader));
+}
