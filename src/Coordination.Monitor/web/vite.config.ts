@@ -12,7 +12,8 @@ const developmentBase = {
 export default defineConfig({
   base: './',
   plugins: [react(), developmentBase],
-  server: { proxy: { '/api': env.MONITOR_API ?? 'http://127.0.0.1:5199' } },
+  // The default is the monitor of the TicketTriage sample. It refuses a command unless the Host header matches the page's origin.
+  server: { proxy: { '/api': { target: env.MONITOR_API ?? 'http://127.0.0.1:5080/coordination', changeOrigin: false } } },
   build: {
     target: 'es2023',
     sourcemap: false,
@@ -28,5 +29,5 @@ export default defineConfig({
   },
   worker: { format: 'es', rollupOptions: { output: { entryFileNames: 'assets/[name]-[hash].js' } } },
   // The tests are of pure functions: one process for all takes a third of the time.
-  test: { include: ['src/**/*.test.ts'], environment: 'node', isolate: false, pool: 'threads' },
+  test: { include: ['src/**/*.test.ts', 'dev/*.test.mjs'], environment: 'node', isolate: false, pool: 'threads' },
 })

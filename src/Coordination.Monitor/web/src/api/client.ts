@@ -29,6 +29,7 @@ const problem = (status: number, title: string, detail: string | null): Problem 
   traceId: '',
   code: null,
   missingRole: null,
+  problems: null,
 })
 
 const readProblem = async (response: Response): Promise<Problem> => {

@@ -158,6 +158,15 @@ const detail = (more: Partial<RunSummary> = {}): RunDetail => ({
   compensated: [],
   cancel: null,
   actions: [],
+  parent: null,
+  children: null,
+  undo: null,
+  rerun: null,
+  heldBy: null,
+  goodRunId: null,
+  priority: null,
+  fairnessKey: null,
+  locks: null,
 })
 const onRun = (tab: ReactNode, path: string, data: unknown, at = '/'): string =>
   html(
@@ -509,13 +518,14 @@ describe('other lists', () => {
     expect(linksOf(html(createElement(AuditTable, { rows: [row] })))).toEqual([`/runs/${runId}/effects`])
   })
   it('leads from a comparison and from an operation on many', () => {
-    const comparison = {
+    const fields = [{ field: 'agentType', a: 'coder', b: 'writer' }]
+    const comparison: RunComparison = {
       a: run(),
       b: run(),
       first: null,
       fields: [],
-      steps: [{ stepId: 'vote', inA: true, inB: true, same: false, fields: [{ field: 'agentType', a: 'coder', b: 'writer' }] }],
-    } as RunComparison
+      steps: [{ stepId: 'vote', inA: true, inB: true, same: false, fields, values: null, more: null, partial: null }],
+    }
     expect(
       linksOf(html(createElement(ComparePage, { params: {} }), [[still, '/runs/compare?a=1&b=2', comparison]], '/?a=1&b=2')).slice(-2),
     ).toEqual(['/agents/coder', '/agents/writer'])

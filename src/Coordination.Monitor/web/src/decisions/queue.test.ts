@@ -14,9 +14,10 @@ const decision = (id: string, more: Partial<OpenDecision> = {}): OpenDecision =>
   stepId: 'one',
   agentType: 'clerk',
   questionId: 'which',
-  question: { text: 'Which?', options: null, askedAt: null },
+  question: { text: 'Which?', options: null, askedAt: null, schema: null },
   effect: null,
   ballot: null,
+  budget: null,
   ...more,
 })
 const rows = ['a', 'b', 'c'].map(id => decision(id))

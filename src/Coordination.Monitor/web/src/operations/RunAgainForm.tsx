@@ -52,8 +52,9 @@ const Correction = ({ runId, step, set, remove }: { runId: string; step: string;
 const FromStep = ({ run, value, change }: Props & { run: RunDetail }) => {
   const { data: me } = useMe()
   const steps = namedSteps(run.steps)
-  const { fromStep, outputs = {}, ...rest } = value
-  const update = (step: string | undefined, corrected: Record<string, unknown>) =>
+  const { fromStep = null, outputs: given, ...rest } = value
+  const outputs = given ?? {}
+  const update = (step: string | null, corrected: Record<string, unknown>) =>
     change({ ...rest, ...(step && { fromStep: step }), ...(step && Object.keys(corrected).length > 0 && { outputs: corrected }) })
   const correctable = steps.filter(step => step.status === 'done' && step.stepId !== fromStep && !Object.hasOwn(outputs, step.stepId))
   return (
@@ -83,7 +84,7 @@ const FromStep = ({ run, value, change }: Props & { run: RunDetail }) => {
           remove={() => update(fromStep, Object.fromEntries(Object.entries(outputs).filter(([id]) => id !== step)))}
         />
       ))}
-      {fromStep !== undefined && correctable.length > 0 && hasRole(me, 'payload-reader') && (
+      {fromStep !== null && correctable.length > 0 && hasRole(me, 'payload-reader') && (
         <label className={control.field}>
           <span>Correct an earlier output (optional; the audit log records the read)</span>
           <select

@@ -24,11 +24,7 @@ const Figures = ({ outcome }: { outcome: TranscriptOutcome | null }) =>
           {compact(outcome.inputTokens)} in · {compact(outcome.outputTokens ?? 0)} out
         </span>
       )}
-      {outcome.costMicroUsd !== null ? (
-        <span>{callCost(outcome)}</span>
-      ) : (
-        outcome.inputTokens !== null && <span>cost unknown</span>
-      )}
+      {outcome.costMicroUsd !== null ? <span>{callCost(outcome)}</span> : outcome.inputTokens !== null && <span>cost unknown</span>}
       {outcome.durationMs !== null && <span>{outcome.durationMs === 0 ? '< 1 ms' : duration(outcome.durationMs)}</span>}
     </span>
   )

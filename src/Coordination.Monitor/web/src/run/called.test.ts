@@ -14,6 +14,7 @@ const child = (stepId: string, call: string | null, name = 'look'): ChildView =>
   status: 'failed',
   acceptedAt: '2026-11-27T12:00:00Z',
   endedAt: null,
+  undone: null,
 })
 const shown = (rows: ChildView[], total = rows.length) =>
   renderToStaticMarkup(

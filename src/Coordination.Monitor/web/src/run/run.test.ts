@@ -14,6 +14,7 @@ const bar = (from: number, to: number | null, more: Partial<TimelineBar> = {}): 
   detail: null,
   ballotId: null,
   undo: false,
+  reason: null,
   ...more,
 })
 const timeline = (bars: TimelineBar[], end: number, ended = true): Timeline => ({
