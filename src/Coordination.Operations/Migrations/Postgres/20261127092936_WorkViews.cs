@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Monitor.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class WorkViews : Migration
+    [DbContext(typeof(PostgresMonitorDbContext))]
+    [Migration("20261127092936_WorkViews")]
+    public class WorkViews : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,4 +1,5 @@
 ﻿using System;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Monitor.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Answers : Migration
+    [DbContext(typeof(PostgresMonitorDbContext))]
+    [Migration("20261127133122_Answers")]
+    public class Answers : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

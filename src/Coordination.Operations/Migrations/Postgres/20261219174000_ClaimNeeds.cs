@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Monitor.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class ClaimNeeds : Migration
+    [DbContext(typeof(PostgresMonitorDbContext))]
+    [Migration("20261219174000_ClaimNeeds")]
+    public class ClaimNeeds : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

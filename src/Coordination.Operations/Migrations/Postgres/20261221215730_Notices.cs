@@ -1,4 +1,5 @@
 using System;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Monitor.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Notices : Migration
+    [DbContext(typeof(PostgresMonitorDbContext))]
+    [Migration("20261221215730_Notices")]
+    public class Notices : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

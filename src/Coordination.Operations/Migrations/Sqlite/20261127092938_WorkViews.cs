@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Monitor.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class WorkViews : Migration
+    [DbContext(typeof(SqliteMonitorDbContext))]
+    [Migration("20261127092938_WorkViews")]
+    public class WorkViews : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Monitor.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class RunListTails : Migration
+    [DbContext(typeof(SqliteMonitorDbContext))]
+    [Migration("20261127132833_RunListTails")]
+    public class RunListTails : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

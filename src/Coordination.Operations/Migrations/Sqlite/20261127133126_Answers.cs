@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Monitor.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class Answers : Migration
+    [DbContext(typeof(SqliteMonitorDbContext))]
+    [Migration("20261127133126_Answers")]
+    public class Answers : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Monitor.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class FiguresOverTime : Migration
+    [DbContext(typeof(SqliteMonitorDbContext))]
+    [Migration("20261221211505_FiguresOverTime")]
+    public class FiguresOverTime : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

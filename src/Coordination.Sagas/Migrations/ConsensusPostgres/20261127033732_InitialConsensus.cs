@@ -1,4 +1,6 @@
 ﻿using System;
+using Coordination.Sagas.Consensus;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +8,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.ConsensusPostgres
 {
     /// <inheritdoc />
-    public partial class InitialConsensus : Migration
+    [DbContext(typeof(PostgresConsensusDbContext))]
+    [Migration("20261127033732_InitialConsensus")]
+    public class InitialConsensus : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

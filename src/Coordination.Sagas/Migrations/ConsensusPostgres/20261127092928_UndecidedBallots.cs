@@ -1,11 +1,15 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Coordination.Sagas.Consensus;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Sagas.Migrations.ConsensusPostgres
 {
     /// <inheritdoc />
-    public partial class UndecidedBallots : Migration
+    [DbContext(typeof(PostgresConsensusDbContext))]
+    [Migration("20261127092928_UndecidedBallots")]
+    public class UndecidedBallots : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,3 +1,5 @@
+using Coordination.Sagas.Consensus;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.ConsensusSqlite
 {
     /// <inheritdoc />
-    public partial class OwnBallots : Migration
+    [DbContext(typeof(SqliteConsensusDbContext))]
+    [Migration("20261222011002_OwnBallots")]
+    public class OwnBallots : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

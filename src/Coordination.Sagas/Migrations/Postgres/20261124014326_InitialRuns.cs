@@ -1,4 +1,6 @@
 using System;
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +8,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class InitialRuns : Migration
+    [DbContext(typeof(PostgresRunsDbContext))]
+    [Migration("20261124014326_InitialRuns")]
+    public class InitialRuns : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,11 +1,15 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Sagas.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class RunRetention : Migration
+    [DbContext(typeof(PostgresRunsDbContext))]
+    [Migration("20261126165208_RunRetention")]
+    public class RunRetention : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

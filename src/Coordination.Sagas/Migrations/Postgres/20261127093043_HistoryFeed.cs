@@ -1,3 +1,5 @@
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class HistoryFeed : Migration
+    [DbContext(typeof(PostgresRunsDbContext))]
+    [Migration("20261127093043_HistoryFeed")]
+    public class HistoryFeed : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

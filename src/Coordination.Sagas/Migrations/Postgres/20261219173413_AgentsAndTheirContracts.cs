@@ -1,4 +1,6 @@
 using System;
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +8,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class AgentsAndTheirContracts : Migration
+    [DbContext(typeof(PostgresRunsDbContext))]
+    [Migration("20261219173413_AgentsAndTheirContracts")]
+    public class AgentsAndTheirContracts : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

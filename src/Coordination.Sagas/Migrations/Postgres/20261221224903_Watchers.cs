@@ -1,3 +1,5 @@
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Watchers : Migration
+    [DbContext(typeof(PostgresRunsDbContext))]
+    [Migration("20261221224903_Watchers")]
+    public class Watchers : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,3 +1,5 @@
+using Coordination.Sagas.Runs;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Sagas.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class NotCompensated : Migration
+    [DbContext(typeof(SqliteRunsDbContext))]
+    [Migration("20261222011644_NotCompensated")]
+    public class NotCompensated : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -8,7 +9,9 @@ namespace Coordination.Persistence.Migrations.Postgres
     /// Turns the inbox into partitions by the day a message's id was made (docs/decisions/0008). Existing rows move to the partitions of their ids, so that a
     /// redelivery after the migration still meets them. Takes about a minute for every ten million rows; nothing can be handled meanwhile.
     /// </summary>
-    public partial class InboxByDay : Migration
+    [DbContext(typeof(PostgresMessagingDbContext))]
+    [Migration("20261126154906_InboxByDay")]
+    public class InboxByDay : Migration
     {
         protected override void Up(MigrationBuilder migrationBuilder)
         {

@@ -1,4 +1,5 @@
 using System;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Persistence.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Teams : Migration
+    [DbContext(typeof(PostgresMessagingDbContext))]
+    [Migration("20261221224901_Teams")]
+    public class Teams : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

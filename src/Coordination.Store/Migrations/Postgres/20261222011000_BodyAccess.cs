@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Persistence.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class BodyAccess : Migration
+    [DbContext(typeof(PostgresMessagingDbContext))]
+    [Migration("20261222011000_BodyAccess")]
+    public class BodyAccess : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Persistence.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class OutboxSize : Migration
+    [DbContext(typeof(PostgresMessagingDbContext))]
+    [Migration("20261222054918_OutboxSize")]
+    public class OutboxSize : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Persistence.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class DeadLetterGroups : Migration
+    [DbContext(typeof(SqliteMessagingDbContext))]
+    [Migration("20261127093100_DeadLetterGroups")]
+    public class DeadLetterGroups : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

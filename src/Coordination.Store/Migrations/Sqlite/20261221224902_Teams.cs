@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Persistence.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class Teams : Migration
+    [DbContext(typeof(SqliteMessagingDbContext))]
+    [Migration("20261221224902_Teams")]
+    public class Teams : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

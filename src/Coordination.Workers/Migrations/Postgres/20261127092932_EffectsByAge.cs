@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Workers.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class EffectsByAge : Migration
+    [DbContext(typeof(PostgresWorkersDbContext))]
+    [Migration("20261127092932_EffectsByAge")]
+    public class EffectsByAge : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

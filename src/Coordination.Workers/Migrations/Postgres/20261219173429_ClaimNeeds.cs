@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Workers.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class ClaimNeeds : Migration
+    [DbContext(typeof(PostgresWorkersDbContext))]
+    [Migration("20261219173429_ClaimNeeds")]
+    public class ClaimNeeds : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,11 +1,14 @@
-﻿using Microsoft.EntityFrameworkCore.Migrations;
+﻿using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
 
 namespace Coordination.Workers.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Waking : Migration
+    [DbContext(typeof(PostgresWorkersDbContext))]
+    [Migration("20261221183430_Waking")]
+    public class Waking : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,4 +1,5 @@
 using System;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Workers.Migrations.Postgres
 {
     /// <inheritdoc />
-    public partial class Stops : Migration
+    [DbContext(typeof(PostgresWorkersDbContext))]
+    [Migration("20261221185021_Stops")]
+    public class Stops : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,4 +1,5 @@
 ﻿using System;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -6,7 +7,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Workers.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class DecisionUse : Migration
+    [DbContext(typeof(SqliteWorkersDbContext))]
+    [Migration("20261127024705_DecisionUse")]
+    public class DecisionUse : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)

@@ -1,3 +1,4 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
 #nullable disable
@@ -5,7 +6,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 namespace Coordination.Workers.Migrations.Sqlite
 {
     /// <inheritdoc />
-    public partial class JournalHashes : Migration
+    [DbContext(typeof(SqliteWorkersDbContext))]
+    [Migration("20261221224906_JournalHashes")]
+    public class JournalHashes : Migration
     {
         /// <inheritdoc />
         protected override void Up(MigrationBuilder migrationBuilder)
