@@ -1,0 +1,39 @@
+-- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
+
+CREATE TABLE coordination.monitor_matter (
+    id uuid NOT NULL,
+    topic text NOT NULL,
+    kind text NOT NULL,
+    title text NOT NULL,
+    href text NOT NULL,
+    seen_at timestamp with time zone NOT NULL,
+    last_seen_at timestamp with time zone NOT NULL,
+    ended_at timestamp with time zone,
+    CONSTRAINT pk_monitor_matter PRIMARY KEY (id)
+);
+CREATE UNIQUE INDEX ix_monitor_matter_open ON coordination.monitor_matter USING btree (topic) WHERE ended_at IS NULL;
+
+CREATE TABLE coordination.monitor_notice (
+    id uuid NOT NULL,
+    matter_id uuid NOT NULL,
+    receiver text NOT NULL,
+    number integer NOT NULL,
+    body text NOT NULL,
+    status text NOT NULL,
+    tries integer NOT NULL,
+    created_at timestamp with time zone NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    settled_at timestamp with time zone,
+    error text,
+    CONSTRAINT pk_monitor_notice PRIMARY KEY (id)
+);
+CREATE INDEX ix_monitor_notice_created_at ON coordination.monitor_notice USING btree (created_at);
+CREATE UNIQUE INDEX ix_monitor_notice_matter_id_receiver_number ON coordination.monitor_notice USING btree (matter_id, receiver, number);
+CREATE INDEX ix_monitor_notice_waiting ON coordination.monitor_notice USING btree (due_at) WHERE status = 'waiting'::text;
+
+CREATE TABLE coordination.monitor_turn (
+    name text NOT NULL,
+    owner text NOT NULL,
+    until_at timestamp with time zone NOT NULL,
+    CONSTRAINT pk_monitor_turn PRIMARY KEY (name)
+);

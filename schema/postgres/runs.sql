@@ -1,0 +1,199 @@
+-- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
+
+CREATE TABLE coordination.run (
+    run_id uuid NOT NULL,
+    version integer NOT NULL,
+    status text NOT NULL,
+    tenant text NOT NULL,
+    requester text NOT NULL,
+    business_scope text,
+    name text NOT NULL,
+    plan_hash text NOT NULL,
+    plan text NOT NULL,
+    steps text NOT NULL,
+    content text,
+    accepted_at timestamp with time zone NOT NULL,
+    deadline_at timestamp with time zone NOT NULL,
+    ended_at timestamp with time zone,
+    reason text,
+    failed_step text,
+    ending text,
+    history_count integer NOT NULL,
+    compensated text NOT NULL,
+    outputs text,
+    transaction_id uuid NOT NULL,
+    hops integer NOT NULL,
+    trace_parent text,
+    parent_call text,
+    parent_run_id uuid,
+    parent_step_id text,
+    stood_until timestamp with time zone,
+    watched_by text,
+    not_compensated text,
+    budgets text,
+    locks text,
+    lock_version integer,
+    priority text,
+    fairness_key text,
+    tree_root_id uuid,
+    CONSTRAINT pk_run PRIMARY KEY (run_id),
+    CONSTRAINT run_with_locks_needs_a_newer_host CHECK (lock_version IS NULL OR lock_version = version) NOT VALID
+) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.02, autovacuum_analyze_scale_factor=0.05);
+CREATE INDEX ix_run_accepted_at ON coordination.run USING btree (accepted_at);
+
+CREATE TABLE coordination.run_child (
+    run_id uuid NOT NULL,
+    parent_run_id uuid NOT NULL,
+    root_run_id uuid NOT NULL,
+    depth integer NOT NULL,
+    CONSTRAINT pk_run_child PRIMARY KEY (run_id)
+);
+CREATE INDEX ix_run_child_parent_run_id ON coordination.run_child USING btree (parent_run_id);
+CREATE INDEX ix_run_child_root_run_id ON coordination.run_child USING btree (root_run_id);
+
+CREATE TABLE coordination.run_history (
+    run_id uuid NOT NULL,
+    seq integer NOT NULL,
+    at timestamp with time zone NOT NULL,
+    type text NOT NULL,
+    step_id text,
+    attempt integer,
+    message_id uuid NOT NULL,
+    causation_id uuid,
+    data text,
+    tx bigint NOT NULL DEFAULT pg_current_xact_id()::text::bigint,
+    CONSTRAINT pk_run_history PRIMARY KEY (run_id, seq)
+) WITH (autovacuum_freeze_min_age=0, autovacuum_vacuum_insert_scale_factor=0.05);
+CREATE INDEX ix_run_history_at ON coordination.run_history USING brin (at) WITH (pages_per_range='32', autosummarize='on');
+CREATE INDEX ix_run_history_tx ON coordination.run_history USING brin (tx) WITH (pages_per_range='32', autosummarize='on');
+CREATE TRIGGER run_history_append_only BEFORE DELETE OR UPDATE ON coordination.run_history FOR EACH ROW EXECUTE FUNCTION coordination.run_history_is_append_only();
+
+CREATE TABLE coordination.run_join (
+    run_id uuid NOT NULL,
+    joined_run_id uuid NOT NULL,
+    at timestamp with time zone NOT NULL,
+    CONSTRAINT pk_run_join PRIMARY KEY (run_id)
+);
+CREATE INDEX ix_run_join_joined_run_id ON coordination.run_join USING btree (joined_run_id);
+
+CREATE TABLE coordination.run_rejection (
+    message_id uuid NOT NULL,
+    run_id uuid NOT NULL,
+    tenant text NOT NULL,
+    at timestamp with time zone NOT NULL,
+    reason text NOT NULL,
+    problems text NOT NULL,
+    watched_by text,
+    CONSTRAINT pk_run_rejection PRIMARY KEY (message_id)
+);
+CREATE INDEX ix_run_rejection_at ON coordination.run_rejection USING btree (at);
+CREATE INDEX ix_run_rejection_run_id ON coordination.run_rejection USING btree (run_id);
+
+CREATE TABLE coordination.run_rerun (
+    run_id uuid NOT NULL,
+    source_run_id uuid NOT NULL,
+    original_run_id uuid NOT NULL,
+    from_step text,
+    requested_by text NOT NULL,
+    CONSTRAINT run_rerun_pkey PRIMARY KEY (run_id)
+);
+CREATE INDEX ix_run_rerun_original ON coordination.run_rerun USING btree (original_run_id);
+CREATE INDEX ix_run_rerun_source ON coordination.run_rerun USING btree (source_run_id);
+
+CREATE TABLE coordination.run_scope (
+    tenant text NOT NULL,
+    requester text NOT NULL,
+    scope text NOT NULL,
+    run_id uuid NOT NULL,
+    CONSTRAINT pk_run_scope PRIMARY KEY (tenant, requester, scope)
+);
+
+CREATE OR REPLACE VIEW coordination.coord_v1_children AS
+SELECT c.run_id, c.parent_run_id, r.parent_step_id, r.parent_call AS call, c.root_run_id, c.depth, r.tenant, r.name, lower(r.status) AS status,
+       r.accepted_at, r.ended_at
+FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_history AS
+SELECT run_id, seq::bigint AS id, at, type AS event, step_id, attempt, data AS detail, message_id, causation_id FROM coordination.run_history;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_payloads AS
+SELECT r.run_id, s.step ->> 'id' AS step_id, 'input' AS kind, NULL::text AS name, (s.step -> 'input')::text AS body
+FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'input' IS NOT NULL
+UNION ALL
+SELECT r.run_id, s.step ->> 'id', 'undo-input', NULL, (s.step -> 'compensation' -> 'input')::text
+FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'compensation' -> 'input' IS NOT NULL
+UNION ALL
+SELECT r.run_id, c.key, 'output', NULL, (c.value -> 'output')::text
+FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'output' IS NOT NULL
+UNION ALL
+SELECT r.run_id, c.key, 'answer', a.key, a.value::text
+FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c CROSS JOIN LATERAL json_each(c.value -> 'answers') AS a
+WHERE c.value -> 'answers' IS NOT NULL
+UNION ALL
+SELECT r.run_id, c.key, 'question', c.value -> 'question' ->> 'questionId', (c.value -> 'question')::text
+FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'question' IS NOT NULL;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_plan_steps AS
+SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.step ->> 'agentType' AS agent_type, s.step ->> 'contract' AS contract,
+       coalesce((s.step -> 'dependsOn')::text, '[]') AS depends_on, coalesce((s.step ->> 'pivot')::boolean, false) AS pivot,
+       coalesce((s.step ->> 'optional')::boolean, false) AS optional, s.step -> 'compensation' ->> 'agentType' AS undone_by,
+       (s.step ->> 'agents')::int AS agents, (s.step -> 'electorate')::text AS electorate,
+       coalesce(s.step -> 'decision' ->> 'policy', s.step -> 'agreement' ->> 'policy') AS policy, (s.step -> 'decision') IS NOT NULL AS decided_first,
+       (s.step -> 'inputFrom')::text AS input_from, (s.step ->> 'timeoutMs')::bigint AS timeout_ms, (s.step -> 'retry' ->> 'maxAttempts')::int AS max_attempts,
+       (s.step -> 'locks')::text AS locks, (s.step -> 'records')::text AS records
+FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') WITH ORDINALITY AS s(step, place);
+
+CREATE OR REPLACE VIEW coordination.coord_v1_rejections AS
+SELECT run_id, tenant, at, reason, problems FROM coordination.run_rejection;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_runs AS
+SELECT r.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, NULL::uuid AS joined_run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks
+FROM coordination.run r
+UNION ALL
+SELECT j.run_id, r.tenant, r.name, lower(r.status) AS status, r.reason, r.requester, r.business_scope, r.accepted_at, r.deadline_at, r.ended_at,
+       r.failed_step, r.compensated, r.outputs, r.transaction_id, r.run_id, r.not_compensated, COALESCE(r.priority, 'normal') AS priority, r.fairness_key, (r.plan::json -> 'locks')::text AS locks
+FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id;
+
+CREATE OR REPLACE VIEW coordination.coord_v1_steps AS
+SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.step ->> 'agentType' AS agent_type,
+       s.step ->> 'status' AS status, (s.step ->> 'attempt')::int AS attempt, s.step ->> 'reason' AS reason, s.step ->> 'detail' AS detail,
+       s.step ->> 'incidentId' AS incident_id, s.step ->> 'waitingOn' AS waiting_on,
+       (s.step ->> 'waitEndsAt')::timestamptz AS wait_ends_at, s.step ->> 'questionId' AS question_id, (s.step ->> 'percent')::int AS percent,
+       s.step ->> 'note' AS note, (s.step ->> 'completedAs')::int AS completed_as, coalesce((s.step ->> 'inDoubt')::boolean, false) AS in_doubt,
+       (s.step ->> 'startedAt')::timestamptz AS started_at, (s.step ->> 'endedAt')::timestamptz AS ended_at,
+       (s.step ->> 'sentAt')::timestamptz AS sent_at, (s.step ->> 'waitedMs')::bigint AS waited_ms, (s.step ->> 'workedMs')::bigint AS worked_ms
+FROM coordination.run r CROSS JOIN LATERAL (
+    SELECT e.step, e.place FROM json_array_elements(r.steps::json) WITH ORDINALITY AS e(step, place)
+    WHERE (SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR (
+        r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people)
+        AND (strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0 OR (e.step ->> 'questionId' IS NOT NULL AND e.step ->> 'waitingOn' IS NOT NULL)))
+    OFFSET 0) AS s
+WHERE (SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-')
+    OR r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
+
+CREATE OR REPLACE VIEW coordination.own_question WITH (security_barrier) AS
+SELECT r.run_id, c.key AS step_id, (c.value -> 'question')::text AS body
+FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c
+WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people)
+    AND c.value -> 'question' IS NOT NULL;
+
+CREATE OR REPLACE VIEW coordination.own_rejection WITH (security_barrier) AS
+SELECT r.run_id, r.at, r.reason, r.problems FROM coordination.run_rejection r WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0);
+
+CREATE OR REPLACE VIEW coordination.own_run WITH (security_barrier) AS
+SELECT r.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r.compensated, r.outputs, r.deadline_at, r.ended_at, r.plan_hash, NULL::uuid AS joined_run_id, CASE WHEN r.failed_step IS NOT NULL THEN (SELECT s.step ->> 'detail' FROM json_array_elements(r.steps::json) AS s(step) WHERE s.step ->> 'id' = r.failed_step LIMIT 1) END AS detail, r.not_compensated FROM coordination.run r WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0)
+UNION ALL
+SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r.compensated, r.outputs, r.deadline_at, r.ended_at, NULL, r.run_id, CASE WHEN r.failed_step IS NOT NULL THEN (SELECT s.step ->> 'detail' FROM json_array_elements(r.steps::json) AS s(step) WHERE s.step ->> 'id' = r.failed_step LIMIT 1) END AS detail, r.not_compensated
+FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0);
+
+CREATE OR REPLACE FUNCTION coordination.run_history_is_append_only()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    IF TG_OP = 'DELETE' AND EXISTS (SELECT 1 FROM coordination.run WHERE run_id = OLD.run_id AND ended_at IS NOT NULL) THEN
+        RETURN OLD;
+    END IF;
+    RAISE EXCEPTION 'run_history is append-only: % of run %, entry % is refused', TG_OP, OLD.run_id, OLD.seq;
+END $function$;

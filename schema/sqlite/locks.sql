@@ -1,0 +1,49 @@
+-- Generated from a migrated database by the test The_schema_folder. Do not edit or run it: see CONTRIBUTING.md.
+
+CREATE TABLE lock_request (
+    run_id TEXT NOT NULL,
+    step_id TEXT NOT NULL,
+    undo INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    asked_at INTEGER NOT NULL,
+    tenant TEXT NOT NULL,
+    scope TEXT NOT NULL,
+    path TEXT NOT NULL,
+    width INTEGER NOT NULL,
+    agent_type TEXT,
+    ticket INTEGER NOT NULL,
+    granted_at INTEGER,
+    closed_until INTEGER,
+    released_by TEXT,
+    PRIMARY KEY (run_id, step_id, undo, name, asked_at)
+);
+CREATE INDEX ix_lock_request_inside ON lock_request (tenant, name) WHERE granted_at IS NOT NULL OR scope <> '';
+CREATE INDEX ix_lock_request_queue ON lock_request (tenant, name, ticket) WHERE granted_at IS NULL AND scope = '';
+
+CREATE TABLE lock_token (
+    value INTEGER NOT NULL
+);
+
+CREATE TABLE shared_record (
+    tenant TEXT NOT NULL,
+    name TEXT NOT NULL,
+    version INTEGER NOT NULL,
+    value TEXT NOT NULL,
+    run_id TEXT,
+    step_id TEXT,
+    written_by TEXT NOT NULL,
+    written_at INTEGER NOT NULL,
+    replaced_at INTEGER,
+    PRIMARY KEY (tenant, name, version)
+);
+CREATE INDEX ix_shared_record_current ON shared_record (tenant, name) WHERE replaced_at IS NULL;
+CREATE INDEX ix_shared_record_replaced ON shared_record (replaced_at) WHERE replaced_at IS NOT NULL;
+
+CREATE VIEW coord_v1_locks AS
+SELECT tenant, name, run_id, NULLIF(step_id, '') AS step_id, undo AS compensating, agent_type,
+       CASE WHEN closed_until IS NOT NULL THEN 'closed' WHEN granted_at IS NULL THEN 'waiting' WHEN path = scope THEN 'inherited' ELSE 'held' END AS state,
+       scope <> '' AS nested, CASE WHEN granted_at IS NULL THEN ticket END AS ticket, asked_at, granted_at, closed_until, released_by, scope, path
+FROM lock_request;
+
+CREATE VIEW coord_v1_records AS
+SELECT tenant, name, version, value, run_id, step_id, written_by, written_at, replaced_at FROM shared_record;
