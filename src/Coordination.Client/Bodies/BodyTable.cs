@@ -7,70 +7,37 @@ namespace Coordination.Client;
 /// </summary>
 internal static class BodyTable
 {
-    /// <summary>The pieces of a value, in their order.</summary>
+    /// <summary>Reads the pieces of a value, in their order.</summary>
     public static Statement Read(SqlDialect sql, Guid runId, string hash) =>
-        new(
-            sql is PostgresDialect
-                ? $"SELECT {sql.Table("read_body")}(@run, @hash)"
-                : $"SELECT bytes FROM {sql.Table("stored_body")} WHERE run_id = @run AND hash = @hash ORDER BY piece",
-            ("run", runId, ColumnKind.Uuid),
-            ("hash", hash, ColumnKind.Text)
-        );
+        sql.IsSqlite
+            ? sql.Statement($"SELECT bytes FROM stored_body WHERE run_id = {runId} AND hash = {hash} ORDER BY piece")
+            : sql.Statement($"SELECT coordination.read_body({runId}, {hash})");
 
     /// <summary>Copies values to another run, so that they outlive their first run. Only a host may do this.</summary>
     public static Statement Copy(SqlDialect sql, Guid sourceRunId, Guid runId, string[] hashes) =>
-        new(
+        sql.Statement(
             $"""
-            INSERT INTO {sql.Table("stored_body")} (run_id, hash, piece, bytes, is_payload, stored_at)
-            SELECT @run, hash, piece, bytes, is_payload, {sql.Now} FROM {sql.Table("stored_body")} WHERE run_id = @source AND {sql.AnyOf(
-                "hash",
-                "@hashes"
-            )}
+            INSERT INTO coordination.stored_body (run_id, hash, piece, bytes, is_payload, stored_at)
+            SELECT {runId}, hash, piece, bytes, is_payload, {Sql.Now} FROM coordination.stored_body WHERE run_id = {sourceRunId} AND hash {hashes:in}
             ON CONFLICT (run_id, hash, piece) DO NOTHING
-            """,
-            ("run", runId, ColumnKind.Uuid),
-            ("source", sourceRunId, ColumnKind.Uuid),
-            ("hashes", hashes, ColumnKind.Text)
+            """
         );
 
     /// <summary>Stores consecutive pieces. Storing them again renews their timestamp, because orphaned pieces are deleted after some days.</summary>
     public static Statement Store(SqlDialect sql, Guid runId, string hash, (int Piece, byte[] Bytes)[] pieces, bool isPayload)
     {
-        StatementParameter[] named =
-        [
-            ("run", runId, ColumnKind.Uuid),
-            ("hash", hash, ColumnKind.Text),
-            ("payload", isPayload, ColumnKind.Bool),
-        ];
-        if (sql is PostgresDialect)
+        if (!sql.IsSqlite)
         {
-            return new Statement(
-                $"SELECT {sql.Table("store_body")}(@run, @hash, @first, @pieces, @payload)",
-                [
-                    .. named,
-                    ("first", pieces[0].Piece, ColumnKind.Int32),
-                    ("pieces", pieces.Select(piece => piece.Bytes).ToArray(), ColumnKind.Bytes),
-                ]
-            );
+            var (first, bytes) = (pieces[0].Piece, Array.ConvertAll(pieces, piece => piece.Bytes));
+            return sql.Statement($"SELECT coordination.store_body({runId}, {hash}, {first}, {bytes}, {isPayload})");
         }
 
-        return new Statement(
+        var rows = Sql.Join(", ", pieces.Select(Sql (one) => $"({runId}, {hash}, {one.Piece}, {one.Bytes}, {isPayload}, {Sql.Now})"));
+        return sql.Statement(
             $"""
-            INSERT INTO {sql.Table("stored_body")} AS b (run_id, hash, piece, bytes, is_payload, stored_at)
-            VALUES {string.Join(", ", pieces.Select((_, i) => $"(@run, @hash, @piece{i}, @bytes{i}, @payload, {sql.Now})"))}
+            INSERT INTO stored_body AS b (run_id, hash, piece, bytes, is_payload, stored_at) VALUES {rows}
             ON CONFLICT (run_id, hash, piece) DO UPDATE SET is_payload = b.is_payload OR excluded.is_payload, stored_at = excluded.stored_at
-            """,
-            [
-                .. named,
-                .. pieces.SelectMany(
-                    (piece, i) =>
-                        new StatementParameter[]
-                        {
-                            ($"piece{i}", piece.Piece, ColumnKind.Int32),
-                            ($"bytes{i}", piece.Bytes, ColumnKind.Bytes),
-                        }
-                ),
-            ]
+            """
         );
     }
 }

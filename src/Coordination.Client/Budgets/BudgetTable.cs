@@ -31,15 +31,10 @@ internal sealed class BudgetTable(SqlDialect sql)
         bool skipLocked = false
     )
     {
-        var rows = await work.QueryAsync(
-            new Statement(
-                $"SELECT {Columns} FROM {table} WHERE {sql.AnyOf("id", "@ids")} ORDER BY id {(skipLocked ? sql.ForUpdateSkipLocked : sql.ForUpdate)}",
-                ("ids", ids.Distinct(StringComparer.Ordinal).ToArray(), ColumnKind.Text)
-            ),
-            Read,
-            cancellationToken
-        );
-        var now = (await work.QueryAsync(new Statement($"SELECT {sql.Now}"), row => sql.ReadTime(row, 0), cancellationToken))[0];
+        var (columns, locking) = (Sql.Raw(Columns), skipLocked ? Sql.ForUpdateSkipLocked : Sql.ForUpdate);
+        Sql query = $"SELECT {columns} FROM coordination.budget WHERE id {ids:in} ORDER BY id {locking}";
+        var rows = await work.QueryAsync(query.For(sql), sql.ByName(Read), cancellationToken);
+        var now = (await work.QueryAsync($"SELECT {Sql.Now} AS now", row => row.Time("now"), cancellationToken))[0];
         return (now, [.. rows.Select(row => row.At(now))]);
     }
 
@@ -74,21 +69,23 @@ internal sealed class BudgetTable(SqlDialect sql)
     private static readonly string Replace =
         "UPDATE SET " + string.Join(", ", $"{Columns}, changed_at".Split(", ").Skip(1).Select(column => $"{column} = excluded.{column}"));
 
-    public BudgetRow Read(DbDataReader row) =>
+    public BudgetRow Read(DbDataReader reader) => Read(new Row(sql, reader));
+
+    private static BudgetRow Read(Row row) =>
         new()
         {
-            Id = row.GetString(0),
-            Period = row.IsDBNull(1) ? null : Enum.Parse<BudgetPeriod>(row.GetString(1), ignoreCase: true),
-            PeriodStart = row.IsDBNull(2) ? null : sql.ReadTime(row, 2),
-            PeriodEnd = row.IsDBNull(3) ? null : sql.ReadTime(row, 3),
-            Mode = Enum.Parse<BudgetMode>(row.GetString(4), ignoreCase: true),
-            IsStrict = row.GetBoolean(5),
-            LimitUsd = row.IsDBNull(6) ? null : row.GetInt64(6),
-            LimitTokens = row.IsDBNull(7) ? null : row.GetInt64(7),
-            Spent = new(row.GetInt64(8), row.GetInt64(9)),
-            Reserved = new(row.GetInt64(10), row.GetInt64(11)),
-            UnknownCalls = row.GetInt64(12),
-            Revision = row.GetInt64(13),
-            ChangedBy = row.GetString(14),
+            Id = row.Text("id"),
+            Period = row.TextOrNull("period") is { } period ? Enum.Parse<BudgetPeriod>(period, ignoreCase: true) : null,
+            PeriodStart = row.TimeOrNull("period_start"),
+            PeriodEnd = row.TimeOrNull("period_end"),
+            Mode = Enum.Parse<BudgetMode>(row.Text("mode"), ignoreCase: true),
+            IsStrict = row.Bool("is_strict"),
+            LimitUsd = row.LongOrNull("limit_usd"),
+            LimitTokens = row.LongOrNull("limit_tokens"),
+            Spent = new(row.Long("spent_usd"), row.Long("spent_tokens")),
+            Reserved = new(row.Long("reserved_usd"), row.Long("reserved_tokens")),
+            UnknownCalls = row.Long("unknown_calls"),
+            Revision = row.Long("revision"),
+            ChangedBy = row.Text("changed_by"),
         };
 }

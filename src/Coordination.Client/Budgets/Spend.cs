@@ -44,21 +44,6 @@ public sealed record RunCost(Spend Own, Spend Total)
     /// <summary>The cost of a run that has made no paid call.</summary>
     public static RunCost None { get; } = new(Spend.None, Spend.None);
 
-    /// <summary>Returns an SQL expression for the current cost of a run, including unsettled calls. <see cref="Parse"/> reads its value.</summary>
-    internal static string Sql(Persistence.SqlDialect sql, string runId) =>
-        !sql.IsSqlite
-            ? $"coordination.cost_of_run({runId})"
-            : $"""
-                (WITH RECURSIVE tree (id, own) AS (
-                    SELECT {runId}, 1 UNION SELECT c.run_id, 0 FROM tree JOIN run_chain c ON c.origin_run_id = tree.id AND c.kind <> 'detached')
-                  SELECT printf('%d %d %d %d %d %d %d %d %d %d', sum(own * usd), sum(own * tokens), sum(own), sum(own * unknown), sum(own * estimated),
-                    sum(usd), sum(tokens), count(*), sum(unknown), sum(estimated))
-                  FROM (SELECT own, coalesce(s.usd, s.charged_usd) AS usd, coalesce(s.tokens, s.charged_tokens) AS tokens,
-                      coalesce(s.usd, s.charged_usd) IS NULL OR s.accuracy IS 'at-least' AS unknown,
-                      (s.usd IS NULL AND s.charged_usd IS NOT NULL) OR s.accuracy IS 'about' AS estimated
-                    FROM tree CROSS JOIN spend s ON s.run_id = tree.id AND s.state = 'ended'))
-                """;
-
     internal static RunCost Parse(string? numbers) =>
         numbers?.Split(' ').Select(one => long.Parse(one, CultureInfo.InvariantCulture)).ToArray() is { Length: 10 } n
             ? new(new(n[0], n[1], n[2], n[3], n[4]), new(n[5], n[6], n[7], n[8], n[9]))

@@ -12,9 +12,9 @@ public sealed class RecordClient
     private const int MaxHistory = 1_000;
     private static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
     private readonly IUnitOfWorkFactory units;
-    private readonly SqlDialect sql;
+    private readonly RecordStore store;
 
-    internal RecordClient(IUnitOfWorkFactory units) => (this.units, sql) = (units, units.Dialect);
+    internal RecordClient(IUnitOfWorkFactory units) => (this.units, store) = (units, RecordStore.Of(units.Dialect));
 
     /// <summary>Returns the current version of a record, or null if it has never been written. It takes no lock and waits for none.</summary>
     /// <param name="name">The record's name.</param>
@@ -48,16 +48,11 @@ public sealed class RecordClient
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxHistory);
         tenant = Checked(name, tenant);
-        var read = new Statement(
-            sql.IsEmbedded
-                ? "SELECT * FROM coord_v1_records WHERE tenant = @tenant AND name = @name AND version < @before ORDER BY version DESC LIMIT @limit"
-                : "SELECT * FROM coordination.record_read(@tenant, @name, @before, @limit)",
-            ("tenant", tenant, ColumnKind.Text),
-            ("name", name, ColumnKind.Text),
-            ("before", before ?? long.MaxValue, ColumnKind.Int64),
-            ("limit", limit, ColumnKind.Int32)
+        return await ExplainedAsync(
+            store.HistoryAsync(units, tenant, name, before ?? long.MaxValue, limit, cancellationToken),
+            name,
+            tenant
         );
-        return await ExplainedAsync(units.QueryAsync(read, row => RecordTable.Read(sql, row), cancellationToken), name, tenant);
     }
 
     /// <summary>Replaces a record's whole value, if the record still has the version that the caller read and no step or run holds its lock.</summary>
@@ -103,47 +98,12 @@ public sealed class RecordClient
             throw new ArgumentException($"Nothing was written: {fault}.", nameof(value));
         }
 
-        StatementParameter[] key = [("tenant", tenant, ColumnKind.Text), ("name", name, ColumnKind.Text)];
-        var put = sql.IsEmbedded
-            ? new Statement(
-                """
-                SELECT COALESCE((SELECT max(version) FROM shared_record WHERE tenant = @tenant AND name = @name), 0),
-                  (SELECT run_id FROM lock_request WHERE tenant = @tenant AND name = @name AND granted_at IS NOT NULL AND closed_until IS NULL ORDER BY granted_at LIMIT 1)
-                """,
-                key
-            )
-            : new Statement(
-                "SELECT * FROM coordination.record_put(@tenant, @name, @expected, @value, @by)",
-                [
-                    .. key,
-                    ("expected", ifVersion, ColumnKind.Int64),
-                    ("value", RecordTable.TextOf(value), ColumnKind.Text),
-                    ("by", by, ColumnKind.Text),
-                ]
-            );
-        var found = work.QueryAsync(put, row => (row.GetInt64(0), row.IsDBNull(1) ? (Guid?)null : sql.ReadGuid(row, 1)), cancellationToken);
-        var (version, holder) = (await ExplainedAsync(found.AsTask(), name, tenant))[0];
-        if (version != ifVersion || holder is not null)
-        {
-            throw new RecordConflictException(name, ifVersion, version, holder);
-        }
-
-        if (sql.IsEmbedded)
-        {
-            RecordTable.Write(
-                work,
-                tenant,
-                new RecordVersion
-                {
-                    Name = name,
-                    Version = version + 1,
-                    Value = value,
-                    WrittenBy = by,
-                }
-            );
-        }
-
-        return version + 1;
+        var (version, holder) = await ExplainedAsync(
+            store.PutAsync(work, new RecordPut(tenant, name, ifVersion, value, by), cancellationToken),
+            name,
+            tenant
+        );
+        return version == ifVersion && holder is null ? version + 1 : throw new RecordConflictException(name, ifVersion, version, holder);
     }
 
     private static string Checked(string name, string? tenant) =>
@@ -157,7 +117,7 @@ public sealed class RecordClient
         {
             return await query;
         }
-        catch (DbException error) when (error.SqlState == DatabaseSetup.NotAllowed && sql.TeamLogin is { } login)
+        catch (DbException error) when (error.SqlState == DatabaseSetup.NotAllowed && units.Dialect.TeamLogin is { } login)
         {
             throw new InvalidOperationException(
                 $"{ReasonCode.AdmissionDenied}: '{login}' may not use record '{name}' of tenant '{tenant}'. A team uses the records of its own tenant whose prefix an operator has granted with 'coordination teams add --locks'.",

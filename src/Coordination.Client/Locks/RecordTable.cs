@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Persistence;
@@ -9,16 +8,16 @@ namespace Coordination.Client;
 internal static class RecordTable
 {
     /// <summary>Reads a row of the view <c>coord_v1_records</c>, with all its columns.</summary>
-    public static RecordVersion Read(SqlDialect sql, DbDataReader row) =>
+    public static RecordVersion Read(Row row) =>
         new()
         {
-            Name = row.GetString(1),
-            Version = row.GetInt64(2),
-            Value = Parse(row.GetString(3)),
-            RunId = row.IsDBNull(4) ? null : sql.ReadGuid(row, 4),
-            StepId = row.IsDBNull(5) ? null : row.GetString(5),
-            WrittenBy = row.GetString(6),
-            WrittenAt = sql.ReadTime(row, 7),
+            Name = row.Text("name"),
+            Version = row.Long("version"),
+            Value = Parse(row.Text("value")),
+            RunId = row.IdOrNull("run_id"),
+            StepId = row.TextOrNull("step_id"),
+            WrittenBy = row.Text("written_by"),
+            WrittenAt = row.Time("written_at"),
         };
 
     public static string TextOf(JsonElement value) => JsonSerializer.Serialize(value, ContractJson.Options);
@@ -69,30 +68,15 @@ internal static class RecordTable
     /// <summary>Adds a version to the unit of work.</summary>
     public static void Write(IUnitOfWork work, string tenant, RecordVersion record)
     {
-        var (sql, table) = (work.Dialect, work.Dialect.Table("shared_record"));
-        StatementParameter[] key =
-        [
-            ("tenant", tenant, ColumnKind.Text),
-            ("name", record.Name, ColumnKind.Text),
-            ("version", record.Version, ColumnKind.Int64),
-        ];
+        var (value, previous) = (TextOf(record.Value), record.Version - 1);
         work.Execute(
-            new Statement(
-                $"UPDATE {table} SET replaced_at = {sql.Now} WHERE tenant = @tenant AND name = @name AND version = @version - 1",
-                key
-            )
+            $"UPDATE coordination.shared_record SET replaced_at = {Sql.Now} WHERE tenant = {tenant} AND name = {record.Name} AND version = {previous}"
         );
         work.Execute(
-            new Statement(
-                $"INSERT INTO {table} (tenant, name, version, value, run_id, step_id, written_by, written_at) VALUES (@tenant, @name, @version, @value, @run, @step, @by, {sql.Now})",
-                [
-                    .. key,
-                    ("value", TextOf(record.Value), ColumnKind.Text),
-                    ("run", record.RunId, ColumnKind.Uuid),
-                    ("step", record.StepId, ColumnKind.Text),
-                    ("by", record.WrittenBy, ColumnKind.Text),
-                ]
-            )
+            $"""
+            INSERT INTO coordination.shared_record (tenant, name, version, value, run_id, step_id, written_by, written_at)
+            VALUES ({tenant}, {record.Name}, {record.Version}, {value}, {record.RunId}, {record.StepId}, {record.WrittenBy}, {Sql.Now})
+            """
         );
     }
 }

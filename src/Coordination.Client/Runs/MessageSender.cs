@@ -91,7 +91,7 @@ internal sealed class MessageSender(
             try
             {
                 await using var work = units.Create();
-                var result = await MessageTable.SendAsync(work, message, early, cancellationToken);
+                var result = await MessageStore.Of(work.Dialect).SendAsync(work, message, early, cancellationToken);
                 await work.CommitAsync(cancellationToken);
                 if (result is { Outcome: SendOutcome.Stored, IsRepeat: false })
                 {

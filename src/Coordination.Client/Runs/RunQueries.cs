@@ -10,7 +10,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
-        + RunCost.Sql(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
+        + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
         + ", ended_at";
 
     private readonly SqlDialect sql = units.Dialect;

@@ -3,7 +3,8 @@ using Coordination.Persistence;
 namespace Coordination.Host.Locks;
 
 /// <summary>Refreshes the gauges of locks while an exporter observes them.</summary>
-internal sealed partial class LockReporter(IUnitOfWorkFactory units, LockGauges gauges, ILogger<LockReporter> logger) : DetachedService
+internal sealed partial class LockReporter(IUnitOfWorkFactory units, LockGauges gauges, ILogger<LockReporter> logger)
+    : PeriodicService(Interval, TimeProvider.System)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -14,28 +15,15 @@ internal sealed partial class LockReporter(IUnitOfWorkFactory units, LockGauges 
         """
     );
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override bool StartsAtOnce => true;
+
+    protected override async Task PassAsync(CancellationToken cancellationToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                if (gauges.IsObserved)
-                    gauges.Update(
-                        (await units.QueryAsync(Totals, row => new LockTotals(row.GetInt64(0), row.GetInt64(1)), stoppingToken))[0]
-                    );
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                break;
-            }
-            catch (Exception error)
-            {
-                LogFailed(error);
-            }
-            await Task.Delay(Interval, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        if (gauges.IsObserved)
+            gauges.Update((await units.QueryAsync(Totals, row => new LockTotals(row.GetInt64(0), row.GetInt64(1)), cancellationToken))[0]);
     }
+
+    protected override void OnFailure(Exception error, bool isRepeated) => LogFailed(error);
 
     [LoggerMessage(7303, LogLevel.Warning, "Reading the locks failed; their gauges keep the last values")]
     private partial void LogFailed(Exception error);

@@ -25,7 +25,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
     {
         var known = (await teams.GetAsync(cancellationToken)).Values;
         await using var work = units.Create(alone: true);
-        if (!sql.IsEmbedded)
+        if (!sql.IsSqlite)
             await work.QueryAsync(
                 new Statement("SELECT set_config('lock_timeout', '2s', TRUE), set_config('jit', 'off', TRUE)"),
                 _ => 1,

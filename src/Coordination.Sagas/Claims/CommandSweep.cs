@@ -13,34 +13,21 @@ internal sealed partial class CommandSweep(
     Attempts attempts,
     TimeProvider time,
     ILogger<CommandSweep> logger
-) : DetachedService
+) : PeriodicService(Every, time)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PassAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Every, time);
-        var hasFailed = false;
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                foreach (var agentType in await window.HeldTypesAsync(stoppingToken))
-                    await ReleaseAsync(agentType, stoppingToken);
-                hasFailed = false;
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                // Other services report an unavailable or unmigrated database.
-                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
-                    LogFailed(error);
-                hasFailed = true;
-            }
-            catch (Exception)
-            {
-                return;
-            }
-        }
+        foreach (var agentType in await window.HeldTypesAsync(cancellationToken))
+            await ReleaseAsync(agentType, cancellationToken);
+    }
+
+    protected override void OnFailure(Exception error, bool isRepeated)
+    {
+        // Other services report an unavailable or unmigrated database.
+        if (!isRepeated && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+            LogFailed(error);
     }
 
     private async Task ReleaseAsync(string agentType, CancellationToken cancellationToken)

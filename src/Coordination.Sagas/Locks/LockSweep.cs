@@ -14,60 +14,48 @@ internal sealed partial class LockSweep(
     TimeSpan keepVersions,
     TimeProvider time,
     ILogger<LockSweep> logger
-) : DetachedService
+) : PeriodicService(Every, time)
 {
     private const int Batch = 1_000;
     private const int PassesPerRetention = 720;
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
     private readonly SqlDialect sql = units.Dialect;
-    private readonly LockStore store = new(units.Dialect);
     private readonly string table = units.Dialect.Table("lock_request");
 
     /// <summary>For each run that is due, the consecutive passes that have found it so.</summary>
     private Dictionary<Guid, int> due = [];
+    private int passes;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PassAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Every, time);
-        var hasFailed = false;
-        for (var pass = 1; await timer.WaitForNextTickAsync(stoppingToken); pass = pass % PassesPerRetention + 1)
-        {
-            try
-            {
-                await SweepAsync(stoppingToken);
-                if (pass == PassesPerRetention / 12)
-                    await DeleteOldVersionsAsync(stoppingToken);
-                hasFailed = false;
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                // Other services report an unavailable or unmigrated database.
-                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
-                    LogFailed(error);
-                hasFailed = true;
-            }
-            catch (Exception)
-            {
-                return;
-            }
-        }
+        passes = (passes + 1) % PassesPerRetention;
+        await SweepAsync(cancellationToken);
+        if (passes == PassesPerRetention / 12)
+            await DeleteOldVersionsAsync(cancellationToken);
+    }
+
+    protected override void OnFailure(Exception error, bool isRepeated)
+    {
+        // Other services report an unavailable or unmigrated database.
+        if (!isRepeated && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+            LogFailed(error);
     }
 
     /// <summary>Makes one pass.</summary>
     public async Task SweepAsync(CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {LockStore.Columns}, tenant, COALESCE(closed_until <= {sql.Now}, FALSE) FROM {table} WHERE granted_at IS NOT NULL OR scope <> ''
-                UNION ALL
-                SELECT {LockStore.Columns}, tenant, FALSE FROM (
-                  SELECT *, row_number() OVER (PARTITION BY tenant, name ORDER BY ticket) AS nth FROM {table} WHERE granted_at IS NULL AND scope = '') AS waiting
-                WHERE nth = 1
-                """
-            ),
-            row => (Row: store.Read(row), Tenant: row.GetString(11), HasExpired: row.GetBoolean(12)),
+            $"""
+            SELECT {LockStore.Columns}, tenant, COALESCE(closed_until <= {Sql.Now}, FALSE) AS has_expired
+            FROM coordination.lock_request WHERE granted_at IS NOT NULL OR scope <> ''
+            UNION ALL
+            SELECT {LockStore.Columns}, tenant, FALSE FROM (
+              SELECT *, row_number() OVER (PARTITION BY tenant, name ORDER BY ticket) AS nth
+              FROM coordination.lock_request WHERE granted_at IS NULL AND scope = '') AS waiting
+            WHERE nth = 1
+            """,
+            row => (Row: LockStore.Read(row), Tenant: row.Text("tenant"), HasExpired: row.Bool("has_expired")),
             cancellationToken
         );
         var runs = rows.Where(one => !one.HasExpired)

@@ -18,7 +18,7 @@ internal sealed partial class MessageIntake(RunMail mail, EndsHere ends, ILogger
     {
         var (work, cause, team, token) = delivery;
         var message = new NewMessage(sent.RunId, sent.Id, sent.Name, PayloadOf(sent)) { SentBy = team?.Login, Tenant = cause.Tenant };
-        var result = await MessageTable.SendAsync(work, message, early: true, token);
+        var result = await MessageStore.Of(work.Dialect).SendAsync(work, message, early: true, token);
         var redeliveries = Envelope.DefaultHops - cause.HopsLeft;
         switch (result.Outcome)
         {
@@ -31,7 +31,7 @@ internal sealed partial class MessageIntake(RunMail mail, EndsHere ends, ILogger
                 mail.Again(work, cause, team, sent, Backoff.After(redeliveries, TimeSpan.FromMilliseconds(100), TimeSpan.MaxValue));
                 return;
             case SendOutcome.Early:
-                work.Execute(MessageTable.Withdraw(work.Dialect, message));
+                work.Execute(MessageStore.Withdraw(message));
                 result = new SendResult(SendOutcome.UnknownRun);
                 break;
         }

@@ -1,6 +1,7 @@
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Locks;
 
 namespace Coordination.Sagas.Runs;
 
@@ -47,7 +48,7 @@ internal sealed class RunAttempts(RunStore store, Attempts attempts, CommandWind
         var attempt = Key(run, sent.Id, sent.Attempt, tenant);
         var isWithdrawn =
             sent.StartLimit(known.Limits) <= known.Now
-            && await store.Locks.BlocksOthersAsync(work, tenant, sent.Locks!, cancellationToken)
+            && await LockStore.BlocksOthersAsync(work, tenant, sent.Locks!, cancellationToken)
             && await WithdrawUnstartedAsync(work, run, attempt, cancellationToken);
         return known with
         {

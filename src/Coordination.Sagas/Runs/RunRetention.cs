@@ -14,7 +14,7 @@ internal sealed partial class RunRetention(
     KnownTeams teams,
     TimeProvider time,
     ILogger<RunRetention> logger
-) : DetachedService
+) : PeriodicService(Every, time)
 {
     private const int Batch = 50;
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);
@@ -38,29 +38,29 @@ internal sealed partial class RunRetention(
         while (await RemoveRunsAsync(cancellationToken) is var runs and > 0)
         {
             removed += runs;
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         while (await new FeedRetention(units).RemoveAsync(options.KeepFeed, cancellationToken))
         {
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         while (await RemoveRefusalsAsync(cancellationToken) == Batch)
         {
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         while (await RemoveLostAsync(cancellationToken) + await RemoveLostMessagesAsync(cancellationToken) > 0)
         {
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         while (
             (await teams.GetAsync(cancellationToken)).Count > 0 && (await journals.RemoveAsync(options.KeepEffects, cancellationToken)).More
         )
         {
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(Pause, Time, cancellationToken);
         }
 
         foreach (var (table, column) in SpendTables)
@@ -74,7 +74,7 @@ internal sealed partial class RunRetention(
                 ) > 0
             )
             {
-                await Task.Delay(Pause, time, cancellationToken);
+                await Task.Delay(Pause, Time, cancellationToken);
             }
         }
 
@@ -91,25 +91,15 @@ internal sealed partial class RunRetention(
         ("spend_alert", "raised_at"),
     ];
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task PassAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Every, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        if (await SweepAsync(cancellationToken) is var removed and > 0)
         {
-            try
-            {
-                if (await SweepAsync(stoppingToken) is var removed and > 0)
-                {
-                    LogRemoved(removed);
-                }
-            }
-            catch (Exception error) when (error is not OperationCanceledException)
-            {
-                // The database is unavailable or busy. The next sweep tries again.
-                LogFailed(error);
-            }
+            LogRemoved(removed);
         }
     }
+
+    protected override void OnFailure(Exception error, bool isRepeated) => LogFailed(error);
 
     private async Task<int> RemoveRunsAsync(CancellationToken cancellationToken)
     {

@@ -10,7 +10,7 @@ namespace Coordination.Sagas.Runs;
 internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumerable<string>> localAgentTypes)
 {
     public RunChains Chains { get; } = new(sql, options.Loops);
-    public LockStore Locks { get; } = new(sql);
+    public LockStore Locks { get; } = LockStore.Of(sql);
     public HoldLimits HoldLimits { get; } = new(sql);
     public OptionalTables Tables { get; } = new(sql);
     public RerunStore Reruns { get; } = new(sql);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>Once a second: settles paid calls, wakes the steps that a budget no longer holds, and logs new alerts. Any number of hosts can run it.</summary>
-internal sealed partial class SpendKeeper : DetachedService
+internal sealed partial class SpendKeeper : PeriodicService
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
@@ -14,39 +14,23 @@ internal sealed partial class SpendKeeper : DetachedService
     private readonly SpendLedger ledger;
     private readonly BudgetHolds holds;
     private readonly EndsHere ends;
-    private readonly TimeProvider time;
     private readonly ILogger<SpendKeeper> logger;
 
     public SpendKeeper(IUnitOfWorkFactory units, KnownTeams teams, EndsHere ends, TimeProvider time, ILogger<SpendKeeper> logger)
+        : base(Every, time)
     {
-        (this.units, sql, this.ends, this.time, this.logger) = (units, units.Dialect, ends, time, logger);
+        (this.units, sql, this.ends, this.logger) = (units, units.Dialect, ends, logger);
         ledger = new SpendLedger(units, teams);
         holds = new BudgetHolds(units, ledger);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task PassAsync(CancellationToken cancellationToken) => KeepAsync(cancellationToken);
+
+    protected override void OnFailure(Exception error, bool isRepeated)
     {
-        using var timer = new PeriodicTimer(Every, time);
-        var hasFailed = false;
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                await KeepAsync(stoppingToken);
-                hasFailed = false;
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                // Other services report an unavailable or unmigrated database.
-                if (!hasFailed && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
-                    LogFailed(error);
-                hasFailed = true;
-            }
-            catch (Exception)
-            {
-                return;
-            }
-        }
+        // Other services report an unavailable or unmigrated database.
+        if (!isRepeated && !Outage.Is(error) && DatabaseSetup.FaultOf(error) is null)
+            LogFailed(error);
     }
 
     /// <summary>Makes one pass. With nothing to do it costs one read.</summary>

@@ -74,6 +74,10 @@ internal sealed partial class Sql
         return new Statement(text.ToString(), [.. parameters]);
     }
 
+    /// <summary>Throws, because an ordinary interpolated string would lose the parameters.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1065", Justification = "No text would be right.")]
+    public override string ToString() => throw new InvalidOperationException("A statement's part belongs in another Sql, not in a string.");
+
     public void AppendLiteral(string text) =>
         parts.Add(new Part((dialect, _) => dialect.Table("") is "" ? Schema().Replace(text, "") : text));
 

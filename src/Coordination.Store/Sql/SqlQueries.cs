@@ -24,6 +24,9 @@ internal static class SqlQueries
 
     public static void Execute(this IUnitOfWork work, Sql command) => work.Execute(command.For(work.Dialect));
 
+    /// <summary>Builds the statement, for a caller that sets its options or passes it on.</summary>
+    public static Statement Statement(this SqlDialect dialect, Sql text) => text.For(dialect);
+
     /// <summary>Adapts a reader of rows to a method that takes a <see cref="Statement"/>.</summary>
     public static Func<DbDataReader, T> ByName<T>(this SqlDialect dialect, Func<Row, T> read) => reader => read(new Row(dialect, reader));
 }

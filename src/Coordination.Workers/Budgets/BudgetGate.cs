@@ -11,7 +11,7 @@ namespace Coordination.Workers;
 internal sealed class BudgetGate(
     StepClaim claim,
     KnownBudgets known,
-    Charges charges,
+    BudgetStore charges,
     IClaimRetries database,
     TimeProvider time,
     Func<double> jitter

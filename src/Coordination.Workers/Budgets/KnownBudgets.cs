@@ -4,7 +4,7 @@ namespace Coordination.Workers;
 internal sealed record PriceInCode(string Model, ModelPrice Price);
 
 /// <summary>This process's cache of prices, and of the agent types that a budget covers. With it, a call that no budget covers needs no round trip.</summary>
-internal sealed class KnownBudgets(Charges charges, PriceClient list, IEnumerable<PriceInCode> inCode, TimeProvider time) : IDisposable
+internal sealed class KnownBudgets(BudgetStore charges, PriceClient list, IEnumerable<PriceInCode> inCode, TimeProvider time) : IDisposable
 {
     /// <summary>A new budget or price reaches every worker within this time.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2);

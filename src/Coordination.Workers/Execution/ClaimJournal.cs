@@ -108,7 +108,8 @@ internal sealed class ClaimJournal(
         return DecisionGateRules.Judge(intent, Claim.Envelope.Tenant, Claim.Command.RunId, Claim.Command.StepId, decision, use);
     }
 
-    public Task<StoredRunMessage?> NextMessageAsync(string name) => CertainlyAsync(() => MessageTable.NextAsync(units, Claim, name));
+    public Task<StoredRunMessage?> NextMessageAsync(string name) =>
+        CertainlyAsync(() => MessageStore.Of(units.Dialect).NextAsync(units, Claim, name));
 
     public void ThrowIfLost()
     {
@@ -139,7 +140,7 @@ internal sealed class ClaimJournal(
                 await CommitAsync(records, change);
                 return AppendResult.Stored;
             }
-            catch (Exception error) when (MessageTable.IsTaken(error))
+            catch (Exception error) when (MessageStore.IsTaken(error))
             {
                 return unknown && await IsStoredAsync(records) ? AppendResult.Stored : AppendResult.Changed;
             }
@@ -232,7 +233,7 @@ internal sealed class ClaimJournal(
 
         if (records[^1].Takes is { } take)
         {
-            work.Execute(MessageTable.Take(units.Dialect, Claim, take));
+            work.Execute(MessageStore.Of(units.Dialect).Take(units.Dialect, Claim, take));
         }
 
         switch (change)

@@ -20,7 +20,7 @@ internal sealed class EffectSessions(
     KnownStops stops,
     AnsweringModels models,
     KnownBudgets known,
-    Charges charges,
+    BudgetStore charges,
     BackendSync backends,
     BackendMetrics backendMetrics,
     TimeProvider time,

@@ -163,9 +163,9 @@ public static class WorkerServiceCollectionExtensions
         services.AddSingleton<IRetryBudgets, RetryBudgets>();
         services.AddSingleton<CallTimes>();
         services.AddSingleton<AnsweringModels>();
-        services.AddSingleton<Charges>();
+        services.AddSingleton(provider => BudgetStore.Of(provider.GetRequiredService<IUnitOfWorkFactory>()));
         services.AddSingleton<KnownBudgets>();
-        services.AddSingleton<BackendStore>();
+        services.AddSingleton(provider => BackendStore.Of(provider.GetRequiredService<IUnitOfWorkFactory>()));
         services.AddSingleton<BackendMetrics>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<BackendSync>(provider, (Func<double>)Random.Shared.NextDouble));
         services.AddSingleton(provider =>

@@ -79,7 +79,7 @@ public abstract class MessageContract(bool onServers)
         var lost = Guid.NewGuid();
         await using (var work = fleet.Units.Create())
         {
-            await MessageTable.SendAsync(work, new NewMessage(lost, "1", "chat", "1"), early: true, Token);
+            await MessageStore.Of(work.Dialect).SendAsync(work, new NewMessage(lost, "1", "chat", "1"), early: true, Token);
             await work.CommitAsync(Token);
         }
         await fleet.ChangeAsync($"run_message SET sent_at = {longAgo}", lost);

@@ -72,9 +72,9 @@ internal sealed class RunWork
         services.AddSingleton<Answers>();
         services.AddSingleton<BodyStore>();
         services.AddSingleton<JournalStore>();
-        services.AddSingleton<Charges>();
+        services.AddSingleton(provider => BudgetStore.Of(provider.GetRequiredService<IUnitOfWorkFactory>()));
         services.AddSingleton<KnownBudgets>();
-        services.AddSingleton<BackendStore>();
+        services.AddSingleton(provider => BackendStore.Of(provider.GetRequiredService<IUnitOfWorkFactory>()));
         services.AddSingleton<BackendMetrics>();
         services.AddSingleton<BackendSync>();
         services.AddSingleton<PriceClient>();

@@ -44,7 +44,7 @@ internal sealed class DescendantReads(Reads reads)
                 $"""
                 SELECT parent_run_id, run_id, parent_step_id, call, name, status, accepted_at, ended_at,
                   (SELECT count(*) FROM {children} WHERE parent_run_id = listed.run_id AND {known}),
-                  {(moment is null ? RunCost.Sql(sql, "listed.run_id") : "NULL")}
+                  {(moment is null ? BudgetStore.CostOfRun(sql, "listed.run_id") : "NULL")}
                 FROM (SELECT * FROM {children} WHERE {sql.AnyOf("parent_run_id", "@parents")} AND {known}
                   ORDER BY accepted_at, run_id LIMIT {limit}) AS listed
                 ORDER BY accepted_at, run_id

@@ -84,7 +84,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         summary = summary with { Marks = (await Marks.OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         // Unlike the list, the page includes calls that no host has settled yet.
         var cost = await reads.QueryAsync(
-            new Statement($"SELECT {RunCost.Sql(sql, "@run")}", ("run", runId, ColumnKind.Uuid)),
+            new Statement($"SELECT {BudgetStore.CostOfRun(sql, "@run")}", ("run", runId, ColumnKind.Uuid)),
             row => RunCost.Parse(row.Text(0)),
             cancellationToken
         );
