@@ -106,7 +106,7 @@ internal sealed class OperationDesk(
         await using (var work = units.Create(alone: true))
         {
             work.Execute(store.Insert(id, request, Hash(request), viewer, "running", targets.Count, owner));
-            foreach (var insert in store.InsertItems(id, targets, "waiting", detail: null))
+            foreach (var insert in OperationStore.InsertItems(id, targets, "waiting", detail: null))
                 work.Execute(insert);
             work.Execute(
                 audit.Line(
@@ -173,7 +173,7 @@ internal sealed class OperationDesk(
         {
             work.Execute(store.Insert(id, request, Hash(request), viewer, "done", total: 1, owner: null));
             var done = await act.DoAsync(work, look, request, viewer, cancellationToken);
-            foreach (var insert in store.InsertItems(id, [target], "done", done))
+            foreach (var insert in OperationStore.InsertItems(id, [target], "done", done))
                 work.Execute(insert);
             work.Execute(audit.Line(OperationItems.Line(look, request, viewer, "done", done, id)));
             await work.CommitAsync(CancellationToken.None);
@@ -206,7 +206,7 @@ internal sealed class OperationDesk(
     {
         await using var work = units.Create(alone: true);
         work.Execute(store.Insert(id, request, Hash(request), viewer, "failed", total: 1, owner: null));
-        foreach (var insert in store.InsertItems(id, [target], "failed", why))
+        foreach (var insert in OperationStore.InsertItems(id, [target], "failed", why))
             work.Execute(insert);
         work.Execute(audit.Line(OperationItems.Line(look, request, viewer, "refused", why, id)));
         try

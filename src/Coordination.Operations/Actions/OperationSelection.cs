@@ -3,17 +3,17 @@ using Coordination.Workers;
 
 namespace Coordination.Operations;
 
-/// <summary>Turns a filter into the targets it means, once, as of a time.</summary>
+/// <summary>Resolves a filter to its targets as of a given time.</summary>
 internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupReads groups, BudgetClient budgets)
 {
-    /// <summary>Targets of one operation at most.</summary>
+    /// <summary>The maximum number of targets of one operation.</summary>
     public const int Most = 100_000;
 
     private const int RunsAtOnce = 1_000;
-    private readonly SqlDialect sql = reads.Dialect;
+    private static readonly Sql Limit = Sql.Raw($"{Most}");
 
     public async Task<DateTimeOffset> NowAsync(CancellationToken cancellationToken) =>
-        (await reads.QueryAsync(new Statement($"SELECT {sql.Now}"), row => sql.ReadTime(row, 0), cancellationToken))[0];
+        (await reads.QueryAsync($"SELECT {Sql.Now} AS read_at", row => row.Time("read_at"), cancellationToken))[0];
 
     /// <exception cref="Refusal">The query cannot be read.</exception>
     public async Task<IReadOnlyList<OperationTarget>> TargetsAsync(
@@ -27,19 +27,15 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
         : select.IsOfLetters ? await LettersAsync(select, asOf, cancellationToken)
         : await RunsAsync(select.Query!, request.Kind == OperationKind.RunAgain, tenants, asOf, cancellationToken);
 
-    private async Task<IReadOnlyList<OperationTarget>> HeldAsync(string budget, DateTimeOffset asOf, CancellationToken cancellationToken) =>
-        await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT run_id FROM {sql.Table("monitor_run_source")} WHERE {sql.AnyOf("run_id", "@runs")} AND accepted_at <= @as_of
-                ORDER BY accepted_at LIMIT {Most}
-                """,
-                ("runs", (await budgets.HeldRunsAsync(budget, cancellationToken)).ToArray(), ColumnKind.Uuid),
-                ("as_of", asOf, ColumnKind.Time)
-            ),
-            row => new OperationTarget { Run = sql.ReadGuid(row, 0) },
+    private async Task<IReadOnlyList<OperationTarget>> HeldAsync(string budget, DateTimeOffset asOf, CancellationToken cancellationToken)
+    {
+        var held = await budgets.HeldRunsAsync(budget, cancellationToken);
+        return await reads.QueryAsync(
+            $"SELECT run_id FROM coordination.monitor_run_source WHERE run_id {held:in} AND accepted_at <= {asOf} ORDER BY accepted_at LIMIT {Limit}",
+            row => new OperationTarget { Run = row.Id("run_id") },
             cancellationToken
         );
+    }
 
     private async Task<IReadOnlyList<OperationTarget>> LettersAsync(
         OperationSelect select,
@@ -50,32 +46,21 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
         string? alike = null;
         if (select.Group is { } group && (alike = await groups.AlikeAsync(group, cancellationToken)) is null)
             return [];
-        string?[] conditions =
-        [
-            alike is null ? null : "alike = @alike",
-            select.Reason is null ? null : "reason = @reason",
-            select.Type is null ? null : "message_type = @type",
-            select.Run is null ? null : "run_id = @run",
-        ];
+        var where = Conditions.Where([
+            $"state = 'open' AND parked_at <= {asOf}",
+            Conditions.If(alike is not null, $"alike = {alike}"),
+            Conditions.If(select.Reason is not null, $"reason = {select.Reason}"),
+            Conditions.If(select.Type is not null, $"message_type = {select.Type}"),
+            Conditions.If(select.Run is not null, $"run_id = {select.Run}"),
+        ]);
         return await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT id FROM {sql.Table("coord_v1_dead_letters")} WHERE state = 'open' AND parked_at <= @as_of
-                    {string.Concat(conditions.OfType<string>().Select(condition => $"AND {condition} "))}ORDER BY id LIMIT @limit
-                """,
-                ("as_of", asOf, ColumnKind.Time),
-                ("alike", alike, ColumnKind.Text),
-                ("reason", select.Reason, ColumnKind.Text),
-                ("type", select.Type, ColumnKind.Text),
-                ("run", select.Run, ColumnKind.Uuid),
-                ("limit", Most, ColumnKind.Int32)
-            ),
-            row => new OperationTarget { Letter = row.GetInt64(0) },
+            $"SELECT id FROM coordination.coord_v1_dead_letters{where} ORDER BY id LIMIT {Limit}",
+            row => new OperationTarget { Letter = row.Long("id") },
             cancellationToken
         );
     }
 
-    /// <summary>Runs of the list that can be acted on: those that ended early, or those that are not over.</summary>
+    /// <summary>Returns the matching runs that the operation applies to: those that ended early, or those that have not ended.</summary>
     private async Task<IReadOnlyList<OperationTarget>> RunsAsync(
         string query,
         bool endedEarly,
@@ -92,7 +77,7 @@ internal sealed class OperationSelection(Reads reads, RunListReads runs, GroupRe
                 [.. problems.Select(problem => new BodyProblem("BAD_QUERY", "select.query", problem.Message))]
             );
         }
-        // The walk passes all others by.
+        // The status condition lets the scan skip all other runs.
         IReadOnlyList<RunCondition> conditions =
         [
             .. RunFilter.Of(parsed.Clauses, asOf),

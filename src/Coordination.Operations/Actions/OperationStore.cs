@@ -1,233 +1,164 @@
-using System.Data.Common;
-using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>The tables of operations: statements and reads, no decision.</summary>
+/// <summary>Reads and writes the tables of operations. It makes no decisions.</summary>
 internal sealed class OperationStore(IUnitOfWorkFactory units, Reads reads)
 {
     public const string Taken = "The operation's id is taken.";
     public const string NotRunning = "The operation does not run any more.";
     private const int RowsAtOnce = 500;
-    private const string Columns =
-        "id, kind, status, actor, via, reason, request, request_hash, total, done, failed, skipped, created_at, ended_at";
+    private static readonly Sql Columns =
+        $"id, kind, status, actor, via, reason, request, request_hash, total, done, failed, skipped, created_at, ended_at";
 
+    private static readonly Sql Null = $"NULL";
     private static readonly JsonElement Ellipsis = JsonSerializer.SerializeToElement("...");
-    private readonly SqlDialect sql = units.Dialect;
-    private readonly string operations = units.Dialect.Table("monitor_operation");
-    private readonly string items = units.Dialect.Table("monitor_operation_item");
 
-    public async Task<StoredOperation?> FindAsync(Guid id, CancellationToken cancellationToken) =>
-        await reads.QueryAsync(
-            new Statement($"SELECT {Columns} FROM {operations} WHERE id = @id", ("id", id, ColumnKind.Uuid)),
-            Read,
-            cancellationToken
-        )
-            is [var found, ..]
-            ? found
-            : null;
+    public Task<StoredOperation?> FindAsync(Guid id, CancellationToken cancellationToken) =>
+        reads.FindAsync($"SELECT {Columns} FROM coordination.monitor_operation WHERE id = {id}", Read, cancellationToken);
 
     public Task<IReadOnlyList<StoredOperation>> ListAsync(
         (DateTimeOffset At, Guid Id)? before,
         int limit,
         CancellationToken cancellationToken
-    ) =>
-        reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {Columns} FROM {operations} {(before is null ? "" : "WHERE (created_at, id) < (@at, @id)")}
-                ORDER BY created_at DESC, id DESC LIMIT @limit
-                """,
-                ("at", before?.At, ColumnKind.Time),
-                ("id", before?.Id, ColumnKind.Uuid),
-                ("limit", limit, ColumnKind.Int32)
-            ),
+    )
+    {
+        var where = Sql.If(before is not null, $"WHERE (created_at, id) < ({before?.At}, {before?.Id})");
+        return reads.QueryAsync(
+            $"SELECT {Columns} FROM coordination.monitor_operation {where} ORDER BY created_at DESC, id DESC LIMIT {limit}",
             Read,
             cancellationToken
         );
+    }
 
-    /// <summary>Failures first.</summary>
+    /// <summary>Lists the items of an operation, failures first.</summary>
     public Task<IReadOnlyList<StoredItem>> ItemsAsync(Guid id, int limit, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT position, target, status, detail FROM {items} WHERE operation_id = @id
-                ORDER BY CASE status WHEN 'failed' THEN 0 WHEN 'skipped' THEN 1 WHEN 'done' THEN 2 ELSE 3 END, position LIMIT @limit
-                """,
-                ("id", id, ColumnKind.Uuid),
-                ("limit", limit, ColumnKind.Int32)
-            ),
+            $"""
+            SELECT position, target, status, detail FROM coordination.monitor_operation_item WHERE operation_id = {id}
+            ORDER BY CASE status WHEN 'failed' THEN 0 WHEN 'skipped' THEN 1 WHEN 'done' THEN 2 ELSE 3 END, position LIMIT {limit}
+            """,
             ReadItem,
             cancellationToken
         );
 
     public Task<IReadOnlyList<StoredItem>> WaitingAsync(Guid id, int limit, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"SELECT position, target, status, detail FROM {items} WHERE operation_id = @id AND status = 'waiting' ORDER BY position LIMIT @limit",
-                ("id", id, ColumnKind.Uuid),
-                ("limit", limit, ColumnKind.Int32)
-            ),
+            $"SELECT position, target, status, detail FROM coordination.monitor_operation_item WHERE operation_id = {id} AND status = 'waiting' ORDER BY position LIMIT {limit}",
             ReadItem,
             cancellationToken
         );
 
-    public Statement Insert(Guid id, OperationRequest request, string hash, Viewer viewer, string status, int total, string? owner) =>
-        new(
+    public Statement Insert(Guid id, OperationRequest request, string hash, Viewer viewer, string status, int total, string? owner)
+    {
+        var json = JsonSerializer.Serialize(WithoutBodies(request), MonitorJson.Options);
+        var (done, failed) = (status == "done" ? 1 : 0, status == "failed" ? 1 : 0);
+        var endedAt = status == "running" ? Null : Sql.Now;
+        var leaseUntil = owner is null ? Null : (Sql)$"{OperationRunner.Lease:fromNow}";
+        return Guarded(
             $"""
-            INSERT INTO {operations} (id, kind, status, actor, via, reason, request, request_hash, total, done, failed, skipped, created_at, ended_at, owner, lease_until)
-            VALUES (@id, @kind, @status, @actor, @via, @reason, @request, @hash, @total, @done, @failed, 0, {sql.Now},
-                {(status == "running" ? "NULL" : sql.Now)}, @owner, {(owner is null ? "NULL" : sql.NowPlus("@lease"))})
+            INSERT INTO coordination.monitor_operation
+              (id, kind, status, actor, via, reason, request, request_hash, total, done, failed, skipped, created_at, ended_at, owner, lease_until)
+            VALUES ({id}, {request.Kind}, {status}, {viewer.Name}, {viewer.Via}, {request.Reason}, {json}, {hash}, {total}, {done}, {failed}, 0,
+              {Sql.Now}, {endedAt}, {owner}, {leaseUntil})
             ON CONFLICT (id) DO NOTHING
             """,
-            ("id", id, ColumnKind.Uuid),
-            ("kind", request.Kind, ColumnKind.Text),
-            ("status", status, ColumnKind.Text),
-            ("actor", viewer.Name, ColumnKind.Text),
-            ("via", viewer.Via, ColumnKind.Text),
-            ("reason", request.Reason, ColumnKind.Text),
-            ("request", JsonSerializer.Serialize(WithoutBodies(request), MonitorJson.Options), ColumnKind.Text),
-            ("hash", hash, ColumnKind.Text),
-            ("total", total, ColumnKind.Int32),
-            ("done", status == "done" ? 1 : 0, ColumnKind.Int32),
-            ("failed", status == "failed" ? 1 : 0, ColumnKind.Int32),
-            ("owner", owner, ColumnKind.Text),
-            ("lease", (long)OperationRunner.Lease.TotalMilliseconds, ColumnKind.Int64)
-        )
-        {
-            MustAffect = Taken,
-        };
+            Taken
+        );
+    }
 
-    public IEnumerable<Statement> InsertItems(Guid id, IReadOnlyList<OperationTarget> targets, string status, string? detail)
+    public static IEnumerable<Sql> InsertItems(Guid id, IReadOnlyList<OperationTarget> targets, string status, string? detail)
     {
-        for (var start = 0; start < targets.Count; start += RowsAtOnce)
+        var at = status == "waiting" ? Null : Sql.Now;
+        Sql common = $"{id}, {status}, {detail}, {at}";
+        foreach (var chunk in targets.Select(target => JsonSerializer.Serialize(target, MonitorJson.Options)).Index().Chunk(RowsAtOnce))
         {
-            var text = new StringBuilder($"INSERT INTO {items} (operation_id, position, target, status, detail, at) VALUES ");
-            var parameters = new List<StatementParameter>
-            {
-                ("id", id, ColumnKind.Uuid),
-                ("status", status, ColumnKind.Text),
-                ("detail", detail, ColumnKind.Text),
-            };
-            for (var i = start; i < Math.Min(targets.Count, start + RowsAtOnce); i++)
-            {
-                text.Append(
-                    CultureInfo.InvariantCulture,
-                    $"{(i == start ? "" : ", ")}(@id, @p{i - start}, @t{i - start}, @status, @detail, {(status == "waiting" ? "NULL" : sql.Now)})"
-                );
-                parameters.Add(($"p{i - start}", i, ColumnKind.Int32));
-                parameters.Add(($"t{i - start}", JsonSerializer.Serialize(targets[i], MonitorJson.Options), ColumnKind.Text));
-            }
-            yield return new Statement(text.ToString(), [.. parameters]);
+            var rows = Sql.Join(", ", chunk.Select(target => (Sql)$"({common}, {target.Index}, {target.Item})"));
+            yield return $"INSERT INTO coordination.monitor_operation_item (operation_id, status, detail, at, position, target) VALUES {rows}";
         }
     }
 
-    /// <summary>What became of one target: once, and only while the operation runs and is this process'.</summary>
+    /// <summary>Records the outcome of one target: once, and only while the operation runs and this process owns it.</summary>
     public IEnumerable<Statement> Settle(Guid id, int position, string status, string? detail, string owner)
     {
-        yield return new Statement(
-            $"UPDATE {items} SET status = @status, detail = @detail, at = {sql.Now} WHERE operation_id = @id AND position = @position AND status = 'waiting'",
-            ("id", id, ColumnKind.Uuid),
-            ("position", position, ColumnKind.Int32),
-            ("status", status, ColumnKind.Text),
-            ("detail", detail, ColumnKind.Text)
-        )
-        {
-            MustAffect = NotRunning,
-        };
-        yield return new Statement(
-            $"UPDATE {operations} SET {status} = {status} + 1 WHERE id = @id AND status = 'running' AND owner = @owner",
-            ("id", id, ColumnKind.Uuid),
-            ("owner", owner, ColumnKind.Text)
-        )
-        {
-            MustAffect = NotRunning,
-        };
+        yield return Guarded(
+            $"""
+            UPDATE coordination.monitor_operation_item SET status = {status}, detail = {detail}, at = {Sql.Now}
+            WHERE operation_id = {id} AND position = {position} AND status = 'waiting'
+            """,
+            NotRunning
+        );
+        var counter = Sql.Raw(status);
+        yield return Guarded(
+            $"UPDATE coordination.monitor_operation SET {counter} = {counter} + 1 WHERE id = {id} AND status = 'running' AND owner = {owner}",
+            NotRunning
+        );
     }
 
     /// <summary>Ends an operation that has no target left.</summary>
     public Task<int> FinishAsync(Guid id, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
-            new Statement(
-                $"""
-                UPDATE {operations} SET status = CASE WHEN done = 0 THEN 'failed' ELSE 'done' END, ended_at = {sql.Now}, owner = NULL, lease_until = NULL
-                WHERE id = @id AND status = 'running'
-                    AND NOT EXISTS (SELECT 1 FROM {items} WHERE operation_id = @id AND status = 'waiting')
-                """,
-                ("id", id, ColumnKind.Uuid)
-            ),
+            $"""
+            UPDATE coordination.monitor_operation SET status = CASE WHEN done = 0 THEN 'failed' ELSE 'done' END, ended_at = {Sql.Now}, owner = NULL, lease_until = NULL
+            WHERE id = {id} AND status = 'running'
+                AND NOT EXISTS (SELECT 1 FROM coordination.monitor_operation_item WHERE operation_id = {id} AND status = 'waiting')
+            """,
             cancellationToken
         );
 
-    /// <summary>Takes or keeps an operation for a process; false when another one has it, or it does not run.</summary>
+    /// <summary>Acquires or renews the lease on an operation. Returns false if another process holds it, or the operation is not running.</summary>
     public async Task<bool> HoldAsync(Guid id, string owner, CancellationToken cancellationToken) =>
         await units.ExecuteAsync(
-            new Statement(
-                $"""
-                UPDATE {operations} SET owner = @owner, lease_until = {sql.NowPlus("@lease")}
-                WHERE id = @id AND status = 'running' AND (owner IS NULL OR owner = @owner OR lease_until < {sql.Now})
-                """,
-                ("id", id, ColumnKind.Uuid),
-                ("owner", owner, ColumnKind.Text),
-                ("lease", (long)OperationRunner.Lease.TotalMilliseconds, ColumnKind.Int64)
-            ),
+            $"""
+            UPDATE coordination.monitor_operation SET owner = {owner}, lease_until = {OperationRunner.Lease:fromNow}
+            WHERE id = {id} AND status = 'running' AND (owner IS NULL OR owner = {owner} OR lease_until < {Sql.Now})
+            """,
             cancellationToken
         ) > 0;
 
-    /// <summary>Gives an operation back that goes on elsewhere.</summary>
+    /// <summary>Releases the lease, so that another process can continue the operation.</summary>
     public Task<int> LeaveAsync(Guid id, string owner, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
-            new Statement(
-                $"UPDATE {operations} SET owner = NULL, lease_until = NULL WHERE id = @id AND owner = @owner",
-                ("id", id, ColumnKind.Uuid),
-                ("owner", owner, ColumnKind.Text)
-            ),
+            $"UPDATE coordination.monitor_operation SET owner = NULL, lease_until = NULL WHERE id = {id} AND owner = {owner}",
             cancellationToken
         );
 
-    /// <summary>Time since the last of its targets was done; null when none was.</summary>
+    /// <summary>Returns the time since the last target was processed, or null if none was.</summary>
     public async Task<TimeSpan?> SinceLastAsync(Guid id, CancellationToken cancellationToken)
     {
         var rows = await reads.QueryAsync(
-            new Statement($"SELECT max(at), {sql.Now} FROM {items} WHERE operation_id = @id", ("id", id, ColumnKind.Uuid)),
-            row => (Last: sql.Time(row, 0), Now: sql.ReadTime(row, 1)),
+            $"SELECT max(at) AS last_at, {Sql.Now} AS read_at FROM coordination.monitor_operation_item WHERE operation_id = {id}",
+            row => (Last: row.TimeOrNull("last_at"), Now: row.Time("read_at")),
             cancellationToken
         );
         return rows[0] is { Last: { } last, Now: var now } ? now - last : null;
     }
 
-    /// <summary>Running operations that no process has.</summary>
+    /// <summary>Lists the running operations that no process owns.</summary>
     public Task<IReadOnlyList<StoredOperation>> OrphansAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {Columns} FROM {operations} WHERE ended_at IS NULL AND status = 'running' AND (owner IS NULL OR lease_until < {sql.Now})
-                ORDER BY created_at LIMIT 10
-                """
-            ),
+            $"""
+            SELECT {Columns} FROM coordination.monitor_operation WHERE ended_at IS NULL AND status = 'running' AND (owner IS NULL OR lease_until < {Sql.Now})
+            ORDER BY created_at LIMIT 10
+            """,
             Read,
             cancellationToken
         );
 
-    /// <summary>Changes an operation's status, when it has one of those it may come from.</summary>
-    public Statement Turn(Guid id, string status, params string[] from) =>
-        new(
-            $"""
-            UPDATE {operations} SET status = @status, owner = NULL, lease_until = NULL,
-                ended_at = {(status == "cancelled" ? sql.Now : "NULL")} WHERE id = @id AND {sql.AnyOf("status", "@from")}
-            """,
-            ("id", id, ColumnKind.Uuid),
-            ("status", status, ColumnKind.Text),
-            ("from", from, ColumnKind.Text)
-        )
-        {
-            MustAffect = $"The operation's status is not one of {string.Join(", ", from)}.",
-        };
+    /// <summary>Changes an operation's status, if its current status is one of <paramref name="from"/>.</summary>
+    public Statement Turn(Guid id, string status, params string[] from)
+    {
+        var endedAt = status == "cancelled" ? Sql.Now : Null;
+        return Guarded(
+            $"UPDATE coordination.monitor_operation SET status = {status}, owner = NULL, lease_until = NULL, ended_at = {endedAt} WHERE id = {id} AND status {from:in}",
+            $"The operation's status is not one of {string.Join(", ", from)}."
+        );
+    }
 
-    // Bodies and answers are kept where they belong, not here; that there was one the command still shows.
+    private Statement Guarded(Sql command, string failure) => command.For(units.Dialect) with { MustAffect = failure };
+
+    // Bodies and answers are stored elsewhere. A placeholder remains, so that the command line shows that one was given.
     private static OperationRequest WithoutBodies(OperationRequest request) =>
         request with
         {
@@ -235,37 +166,37 @@ internal sealed class OperationStore(IUnitOfWorkFactory units, Reads reads)
             Parameters = request.Parameters with
             {
                 Body = null,
-                Answer = Left(request.Parameters.Answer),
-                Result = Left(request.Parameters.Result),
+                Answer = Placeholder(request.Parameters.Answer),
+                Result = Placeholder(request.Parameters.Result),
                 Outputs = request.Parameters.Outputs?.ToDictionary(output => output.Key, _ => Ellipsis, StringComparer.Ordinal),
             },
         };
 
-    private static JsonElement Left(JsonElement value) => value.ValueKind == JsonValueKind.Undefined ? value : Ellipsis;
+    private static JsonElement Placeholder(JsonElement value) => value.ValueKind == JsonValueKind.Undefined ? value : Ellipsis;
 
-    private StoredOperation Read(DbDataReader row) =>
+    private static StoredOperation Read(Row row) =>
         new(
-            sql.ReadGuid(row, 0),
-            row.GetString(1),
-            row.GetString(2),
-            row.GetString(3),
-            row.GetString(4),
-            row.Text(5),
-            JsonSerializer.Deserialize<OperationRequest>(row.GetString(6), MonitorJson.Options)!,
-            row.GetString(7),
-            row.GetInt32(8),
-            row.GetInt32(9),
-            row.GetInt32(10),
-            row.GetInt32(11),
-            sql.ReadTime(row, 12),
-            sql.Time(row, 13)
+            row.Id("id"),
+            row.Text("kind"),
+            row.Text("status"),
+            row.Text("actor"),
+            row.Text("via"),
+            row.TextOrNull("reason"),
+            JsonSerializer.Deserialize<OperationRequest>(row.Text("request"), MonitorJson.Options)!,
+            row.Text("request_hash"),
+            row.Int("total"),
+            row.Int("done"),
+            row.Int("failed"),
+            row.Int("skipped"),
+            row.Time("created_at"),
+            row.TimeOrNull("ended_at")
         );
 
-    private static StoredItem ReadItem(DbDataReader row) =>
+    private static StoredItem ReadItem(Row row) =>
         new(
-            row.GetInt32(0),
-            JsonSerializer.Deserialize<OperationTarget>(row.GetString(1), MonitorJson.Options)!,
-            row.GetString(2),
-            row.Text(3)
+            row.Int("position"),
+            JsonSerializer.Deserialize<OperationTarget>(row.Text("target"), MonitorJson.Options)!,
+            row.Text("status"),
+            row.TextOrNull("detail")
         );
 }

@@ -3,24 +3,20 @@ using Coordination.Workers;
 
 namespace Coordination.Operations;
 
-/// <summary>What an act has to know of a run.</summary>
+/// <summary>The properties of a run that actions need.</summary>
 internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Status)
 {
     public bool IsOver => Status is "completed" or "partial" or "failed" or "cancelled" or "expired";
 
     /// <summary>Returns the run with this id, or the run that its submission joined.</summary>
-    public static async Task<ActRun?> FindAsync(Reads reads, Guid id, CancellationToken cancellationToken)
+    public static Task<ActRun?> FindAsync(Reads reads, Guid id, CancellationToken cancellationToken)
     {
-        var sql = reads.Dialect;
-        var found = await reads.QueryAsync(
-            new Statement(
-                $"SELECT run_id, tenant, name, status FROM {sql.Table("coord_v1_runs")} WHERE run_id = {JoinedRuns.Sql(sql)} AND joined_run_id IS NULL",
-                ("run", id, ColumnKind.Uuid)
-            ),
-            row => new ActRun(sql.ReadGuid(row, 0), row.GetString(1), row.GetString(2), row.GetString(3)),
+        var run = JoinedRunSql.Of(reads.Dialect, id);
+        return reads.FindAsync(
+            $"SELECT run_id, tenant, name, status FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",
+            row => new ActRun(row.Id("run_id"), row.Text("tenant"), row.Text("name"), row.Text("status")),
             cancellationToken
         );
-        return found is [var run, ..] ? run : null;
     }
 
     public static ActLook None(Guid id) => new($"run {id}", null, "") { Refusal = $"There is no run {id}." };
@@ -70,7 +66,7 @@ internal sealed class CancelRunAct(Reads reads, RunClient runs) : OperationAct
     }
 }
 
-/// <summary>Has undone what a run left that ended early.</summary>
+/// <summary>Compensates the remaining work of a run that ended early.</summary>
 internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
 {
     public override string Kind => OperationKind.RunUndo;
@@ -137,7 +133,7 @@ internal sealed class AnswerRunAct(Reads reads, RunClient runs, AnswerClaims cla
             Known = (run, asked),
             Problems = asked is null || open != target.Question ? [] : asked.ProblemsOf(request.Parameters.Answer),
             Refusal =
-                // Its verdict takes another role and a reason, and says itself who gave it.
+                // Resolving an effect requires another role and a reason, and records the operator.
                 Questions.EffectOf(target.Question!)
                     is { } effect
                     ? $"This question is about an effect in doubt. Resolve it with effect.resolve (effect {effect})."

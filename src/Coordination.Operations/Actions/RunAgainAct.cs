@@ -11,12 +11,11 @@ namespace Coordination.Operations;
 internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
 {
     private const string As = "as run ";
-    private readonly SqlDialect sql = reads.Dialect;
     private readonly RunFromStep fromStep = new(reads);
 
     public override string Kind => OperationKind.RunAgain;
 
-    /// <summary>The run that was begun, of what an item says became of it.</summary>
+    /// <summary>Returns the id of the new run from an item's detail.</summary>
     public static Guid? Begun(string? detail) =>
         detail?.StartsWith(As, StringComparison.Ordinal) is true && Guid.TryParse(detail[As.Length..], out var id) ? id : null;
 
@@ -84,29 +83,27 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         return $"{As}{rerun.Message.RunId}";
     }
 
-    /// <summary>The run that waited for its end, and what stands of its work: steps that should have been undone, and calls that a target would take for new ones.</summary>
+    /// <summary>Returns the parent run, and the uncompensated work: steps, and calls that their target would treat as new.</summary>
     private async Task<(Guid? Caller, IReadOnlyList<string> Left)> LeftAsync(Guid id, CancellationToken cancellationToken)
     {
-        StatementParameter run = ("run", id, ColumnKind.Uuid);
-        var (caller, undone, left) = (
+        var (caller, compensated, left) = (
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT CASE WHEN parent_call IS NULL THEN NULL ELSE parent_run_id END, compensated, not_compensated FROM {sql.Table("run")} WHERE run_id = @run",
-                    run
-                ),
-                row => (sql.Id(row, 0), Names(row.GetString(1)), row.IsDBNull(2) ? [] : Names(row.GetString(2))),
+                $"SELECT CASE WHEN parent_call IS NULL THEN NULL ELSE parent_run_id END AS caller, compensated, not_compensated FROM coordination.run WHERE run_id = {id}",
+                row =>
+                    (
+                        row.IdOrNull("caller"),
+                        Names(row.Text("compensated")),
+                        row.IsNull("not_compensated") ? [] : Names(row.Text("not_compensated"))
+                    ),
                 cancellationToken
             )
         )[0];
         var calls = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT DISTINCT step_id, tool FROM {sql.Table("coord_v1_effects")}
-                WHERE run_id = @run AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone') AND class NOT IN ('pure', 'idempotent') ORDER BY 1, 2
-                """,
-                run
-            ),
-            row => (Step: row.GetString(0), Tool: row.GetString(1)),
+            $"""
+            SELECT DISTINCT step_id, tool FROM coordination.coord_v1_effects
+            WHERE run_id = {id} AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone') AND class NOT IN ('pure', 'idempotent') ORDER BY 1, 2
+            """,
+            row => (Step: row.Text("step_id"), Tool: row.Text("tool")),
             cancellationToken
         );
         return (
@@ -114,7 +111,7 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
             [
                 .. left.Select(step => $"step {step}"),
                 .. calls
-                    .Where(call => !undone.Contains(call.Step) && !left.Contains(call.Step))
+                    .Where(call => !compensated.Contains(call.Step) && !left.Contains(call.Step))
                     .Select(call => $"{call.Tool} (step {call.Step})"),
             ]
         );

@@ -5,28 +5,19 @@ namespace Coordination.Operations;
 /// <summary>A timer that is still pending.</summary>
 internal sealed record ActTimer(Guid Token, DateTimeOffset DueAt, string MessageType, Guid? RunId)
 {
-    public static async Task<ActTimer?> FindAsync(Reads reads, Guid token, CancellationToken cancellationToken)
-    {
-        var sql = reads.Dialect;
-        var found = await reads.QueryAsync(
-            new Statement(
-                $"SELECT token, due_at, message_type, group_id FROM {sql.Table("outbox")} WHERE token = @token AND handed_over_at IS NULL",
-                ("token", token, ColumnKind.Uuid)
-            ),
-            row => new ActTimer(sql.ReadGuid(row, 0), sql.ReadTime(row, 1), row.GetString(2), sql.Id(row, 3)),
+    public static Task<ActTimer?> FindAsync(Reads reads, Guid token, CancellationToken cancellationToken) =>
+        reads.FindAsync(
+            $"SELECT token, due_at, message_type, group_id FROM coordination.outbox WHERE token = {token} AND handed_over_at IS NULL",
+            row => new ActTimer(row.Id("token"), row.Time("due_at"), row.Text("message_type"), row.IdOrNull("group_id")),
             cancellationToken
         );
-        return found is [var timer, ..] ? timer : null;
-    }
 
     public static string Gone(Guid token) => $"There is no timer {token}: it was delivered, cancelled, or never existed.";
 }
 
-/// <summary>What the acts on timers have in common.</summary>
+/// <summary>The base of the actions on timers.</summary>
 internal abstract class TimerAct(Reads reads) : OperationAct
 {
-    protected SqlDialect Sql => reads.Dialect;
-
     public sealed override async Task<ActLook> LookAsync(
         OperationTarget target,
         OperationRequest request,
@@ -64,15 +55,8 @@ internal sealed class CancelTimerAct(Reads reads) : TimerAct(reads)
     )
     {
         var token = ((ActTimer)look.Known!).Token;
-        work.Execute(
-            new Statement(
-                $"DELETE FROM {Sql.Table("outbox")} WHERE token = @token AND handed_over_at IS NULL",
-                ("token", token, ColumnKind.Uuid)
-            )
-            {
-                MustAffect = ActTimer.Gone(token),
-            }
-        );
+        Sql delete = $"DELETE FROM coordination.outbox WHERE token = {token} AND handed_over_at IS NULL";
+        work.Execute(delete.For(work.Dialect) with { MustAffect = ActTimer.Gone(token) });
         return ValueTask.FromResult("removed");
     }
 }
@@ -95,17 +79,9 @@ internal sealed class MoveTimerAct(Reads reads, IOutboxRelay relay) : TimerAct(r
     {
         var token = ((ActTimer)look.Known!).Token;
         var delay = TimeSpan.FromSeconds(request.Parameters.DelaySeconds!.Value);
-        work.Execute(
-            new Statement(
-                $"UPDATE {Sql.Table("outbox")} SET due_at = {Sql.NowPlus("@delay")} WHERE token = @token AND handed_over_at IS NULL",
-                ("token", token, ColumnKind.Uuid),
-                ("delay", (long)delay.TotalMilliseconds, ColumnKind.Int64)
-            )
-            {
-                MustAffect = ActTimer.Gone(token),
-            }
-        );
-        // It may be due before the moment the sweep sleeps until.
+        Sql move = $"UPDATE coordination.outbox SET due_at = {delay:fromNow} WHERE token = {token} AND handed_over_at IS NULL";
+        work.Execute(move.For(work.Dialect) with { MustAffect = ActTimer.Gone(token) });
+        // The timer may now be due before the relay's next sweep.
         work.OnCommitted(() => relay.TimerStored(delay));
         return ValueTask.FromResult(look.Will);
     }

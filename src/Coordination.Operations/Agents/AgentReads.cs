@@ -3,13 +3,12 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads agent types: who announced them, and the work they have. One reading for all viewers of two seconds.</summary>
+/// <summary>Reads agent types with their instances and their work. All viewers share a result for two seconds.</summary>
 internal sealed class AgentReads
 {
-    private const int MostInstances = 5_000;
-    private const int MostQueuedRuns = 200;
+    private static readonly Sql MaxInstances = $"5000";
+    private static readonly Sql MaxQueuedRuns = $"200";
     private readonly Reads reads;
-    private readonly SqlDialect sql;
     private readonly TimeProvider time;
     private readonly OutboxReads outbox;
     private readonly BrokerQueues broker;
@@ -20,9 +19,9 @@ internal sealed class AgentReads
 
     public AgentReads(Reads reads, OutboxReads outbox, BrokerQueues broker, AgentTypeReads types, TimeProvider time)
     {
-        (this.reads, sql, this.outbox, this.broker, this.types, this.time) = (reads, reads.Dialect, outbox, broker, types, time);
+        (this.reads, this.outbox, this.broker, this.types, this.time) = (reads, outbox, broker, types, time);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
-        // The one reading here whose cost grows with what is under way: 50,000 open attempts are 50,000 rows.
+        // Only this query grows with the load: it scans one row per open attempt.
         work = new(time, TimeSpan.FromSeconds(5), WorkAsync);
         queued = new(time, TimeSpan.FromSeconds(5), QueuedAsync);
     }
@@ -33,21 +32,19 @@ internal sealed class AgentReads
     {
         var now = time.GetUtcNow();
         var announced = await reads.QueryAsync(
-            new Statement(
-                $"SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM {sql.Table("coord_v1_agents")} ORDER BY agent_type, instance LIMIT {MostInstances}"
-            ),
+            $"SELECT agent_type, instance, build, contracts, compensates, last_seen_at, interval_ms FROM coordination.coord_v1_agents ORDER BY agent_type, instance LIMIT {MaxInstances}",
             row => new Announced(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetString(2),
-                row.Texts(3),
-                row.GetBoolean(4),
-                sql.ReadTime(row, 5),
-                row.Long(6)
+                row.Text("agent_type"),
+                row.Text("instance"),
+                row.Text("build"),
+                row.Texts("contracts"),
+                row.Bool("compensates"),
+                row.Time("last_seen_at"),
+                row.LongOrNull("interval_ms")
             ),
             cancellationToken
         );
-        var onTheirWay = (await outbox.GetAsync(cancellationToken)).Endpoints;
+        var inTransit = (await outbox.GetAsync(cancellationToken)).Endpoints;
         var about = await types.AboutAsync(cancellationToken);
         var claims = await work.GetAsync(cancellationToken);
         var queues = broker.Known;
@@ -62,8 +59,8 @@ internal sealed class AgentReads
             ];
         return new AgentList([
             .. Agents
-                .Of(announced, claims, onTheirWay, queues, now)
-                .Select(type => about.TryGetValue(type.AgentType, out var said) ? Agents.With(type, said) : type),
+                .Of(announced, claims, inTransit, queues, now)
+                .Select(type => about.TryGetValue(type.AgentType, out var declared) ? Agents.With(type, declared) : type),
         ]);
     }
 
@@ -73,29 +70,33 @@ internal sealed class AgentReads
     /// </summary>
     private Task<IReadOnlyList<Claimed>> QueuedAsync(CancellationToken cancellationToken)
     {
-        var (runs, steps) = (sql.Table("monitor_run"), sql.Table("coord_v1_steps"));
-        var (history, claims) = (sql.Table("coord_v1_history"), sql.Table("coord_v1_claims"));
+        var (worker, dispatched) = (Sql.Raw(WaitKinds.Worker), Sql.Raw(StepWords.Dispatched));
+        var dispatchEvent = Sql.Raw(HistoryEvents.StepDispatched);
         return reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.agent_type, min(h.at)
-                FROM (SELECT run_id FROM {runs} WHERE ended_at IS NULL AND wait_kind = '{WaitKinds.Worker}' ORDER BY updated_at LIMIT {MostQueuedRuns}) r
-                JOIN {steps} s ON s.run_id = r.run_id
-                JOIN {history} h ON h.run_id = r.run_id AND h.step_id = s.step_id AND h.attempt = s.attempt AND h.event = '{HistoryEvents.StepDispatched}'
-                WHERE s.status = '{StepWords.Dispatched}'
-                  AND NOT EXISTS (SELECT 1 FROM {claims} c WHERE c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt)
-                GROUP BY s.agent_type
-                """
-            ),
-            row => new Claimed(row.GetString(0), Owner: null, Claims: 0, Waiting: 0, sql.ReadTime(row, 1)),
+            $"""
+            SELECT s.agent_type, min(h.at) AS dispatched_at
+            FROM (SELECT run_id FROM coordination.monitor_run WHERE ended_at IS NULL AND wait_kind = '{worker}' ORDER BY updated_at LIMIT {MaxQueuedRuns}) r
+            JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
+            JOIN coordination.coord_v1_history h ON h.run_id = r.run_id AND h.step_id = s.step_id AND h.attempt = s.attempt AND h.event = '{dispatchEvent}'
+            WHERE s.status = '{dispatched}'
+              AND NOT EXISTS (SELECT 1 FROM coordination.coord_v1_claims c WHERE c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt)
+            GROUP BY s.agent_type
+            """,
+            row => new Claimed(row.Text("agent_type"), Owner: null, Claims: 0, Waiting: 0, row.Time("dispatched_at")),
             cancellationToken
         );
     }
 
     private Task<IReadOnlyList<Claimed>> WorkAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement($"SELECT agent_type, owner, claims, waiting, oldest_wait_at FROM {sql.Table("coord_v1_agent_work")}"),
-            row => new Claimed(row.GetString(0), row.Text(1), (int)row.GetInt64(2), (int)row.GetInt64(3), sql.Time(row, 4)),
+            $"SELECT agent_type, owner, claims, waiting, oldest_wait_at FROM coordination.coord_v1_agent_work",
+            row => new Claimed(
+                row.Text("agent_type"),
+                row.TextOrNull("owner"),
+                (int)row.Long("claims"),
+                (int)row.Long("waiting"),
+                row.TimeOrNull("oldest_wait_at")
+            ),
             cancellationToken
         );
 }
@@ -111,5 +112,5 @@ internal sealed record Announced(
     long? IntervalMs = null
 );
 
-/// <summary>Attempts of a type that a process has, or nobody.</summary>
+/// <summary>The open attempts of an agent type that one process owns, or that have no owner.</summary>
 internal sealed record Claimed(string AgentType, string? Owner, int Claims, int Waiting, DateTimeOffset? OldestWaitAt);

@@ -4,12 +4,12 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>What agent types say of themselves.</summary>
-/// <param name="Owner">Who answers for it; null: nobody has said so.</param>
-/// <param name="Contact">Where the owner is reached.</param>
+/// <summary>What an agent type declares about itself.</summary>
+/// <param name="Owner">Who is responsible for it; null if not declared.</param>
+/// <param name="Contact">How to reach the owner.</param>
 /// <param name="Purpose">What it is for.</param>
-/// <param name="Tools">What it may do outside, with the classes of these effects.</param>
-/// <param name="Calls">How far its steps may call runs; null: no further than the host allows.</param>
+/// <param name="Tools">Its tools, with their effect classes.</param>
+/// <param name="Calls">Its limits for child runs; null if only the host's limits apply.</param>
 internal sealed record AgentAbout(
     string? Owner,
     string? Contact,
@@ -18,7 +18,7 @@ internal sealed record AgentAbout(
     CallLimits? Calls
 );
 
-/// <summary>Steps of an agent type that no worker of today takes: a worker of another version has begun them.</summary>
+/// <summary>Steps of an agent type that no current worker claims, because a worker of another version began them.</summary>
 /// <param name="Definitions">For which versions they wait.</param>
 /// <param name="Rows">The first hundred of them, the oldest first.</param>
 internal sealed record LeftSteps(IReadOnlyList<LeftDefinition> Definitions, IReadOnlyList<LeftStep> Rows);
@@ -31,34 +31,27 @@ internal sealed record LeftDefinition(string Definition, int Steps);
 /// <summary>A step that waits for a worker of another version.</summary>
 internal sealed record LeftStep(Guid RunId, string StepId, string Definition, DateTimeOffset Since);
 
-/// <summary>Reads what is known of agent types beside their processes.</summary>
+/// <summary>Reads the declarations of agent types, and their steps that wait for another version.</summary>
 internal sealed class AgentTypeReads(Reads reads)
 {
-    private const int MostSteps = 100;
-    private const int MostTypes = 5_000;
-    private readonly SqlDialect sql = reads.Dialect;
+    private static readonly Sql MaxSteps = $"100";
+    private static readonly Sql MaxTypes = $"5000";
 
     public async Task<IReadOnlyDictionary<string, AgentAbout>> AboutAsync(CancellationToken cancellationToken)
     {
         var types = await reads.QueryAsync(
-            new Statement(
-                $"SELECT agent_type, owner, contact, purpose, tools, call_depth, called_runs FROM {sql.Table("coord_v1_agent_types")} LIMIT {MostTypes}"
-            ),
+            $"SELECT agent_type, owner, contact, purpose, tools, call_depth, called_runs FROM coordination.coord_v1_agent_types LIMIT {MaxTypes}",
             row =>
                 (
-                    Type: row.GetString(0),
+                    Type: row.Text("agent_type"),
                     About: new AgentAbout(
-                        row.Text(1),
-                        row.Text(2),
-                        row.Text(3),
-                        row.IsDBNull(4) ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(4)),
-                        row.IsDBNull(5) && row.IsDBNull(6)
+                        row.TextOrNull("owner"),
+                        row.TextOrNull("contact"),
+                        row.TextOrNull("purpose"),
+                        row.IsNull("tools") ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("tools")),
+                        row.IsNull("call_depth") && row.IsNull("called_runs")
                             ? null
-                            : new CallLimits
-                            {
-                                Depth = row.IsDBNull(5) ? null : row.GetInt32(5),
-                                Runs = row.IsDBNull(6) ? null : row.GetInt32(6),
-                            }
+                            : new CallLimits { Depth = row.IntOrNull("call_depth"), Runs = row.IntOrNull("called_runs") }
                     )
                 ),
             cancellationToken
@@ -68,12 +61,13 @@ internal sealed class AgentTypeReads(Reads reads)
 
     public async Task<LeftSteps> LeftAsync(string agentType, CancellationToken cancellationToken)
     {
-        var left =
-            $"FROM {sql.Table("coord_v1_claims")} WHERE agent_type = @type AND state = 'open' AND owner IS NULL AND needs_definition IS NOT NULL";
-        StatementParameter type = ("type", agentType, ColumnKind.Text);
+        Sql left = $"""
+            coordination.coord_v1_claims
+            WHERE agent_type = {agentType} AND state = 'open' AND owner IS NULL AND needs_definition IS NOT NULL
+            """;
         var definitions = await reads.QueryAsync(
-            new Statement($"SELECT needs_definition, count(*) {left} GROUP BY needs_definition ORDER BY needs_definition", type),
-            row => new LeftDefinition(row.GetString(0), (int)row.GetInt64(1)),
+            $"SELECT needs_definition, count(*) AS steps FROM {left} GROUP BY needs_definition ORDER BY needs_definition",
+            row => new LeftDefinition(row.Text("needs_definition"), (int)row.Long("steps")),
             cancellationToken
         );
         return definitions.Count == 0
@@ -81,11 +75,8 @@ internal sealed class AgentTypeReads(Reads reads)
             : new LeftSteps(
                 definitions,
                 await reads.QueryAsync(
-                    new Statement(
-                        $"SELECT run_id, step_id, needs_definition, created_at {left} ORDER BY created_at, run_id, step_id LIMIT {MostSteps}",
-                        type
-                    ),
-                    row => new LeftStep(sql.ReadGuid(row, 0), row.GetString(1), row.GetString(2), sql.ReadTime(row, 3)),
+                    $"SELECT run_id, step_id, needs_definition, created_at FROM {left} ORDER BY created_at, run_id, step_id LIMIT {MaxSteps}",
+                    row => new LeftStep(row.Id("run_id"), row.Text("step_id"), row.Text("needs_definition"), row.Time("created_at")),
                     cancellationToken
                 )
             );

@@ -23,9 +23,10 @@ internal sealed class BackendReads
 
     private async Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken)
     {
-        var hasTables = new Statement(
-            reads.Dialect.IsEmbedded ? "SELECT 1 FROM sqlite_master WHERE name = @table" : "SELECT 1 WHERE to_regclass(@table) IS NOT NULL",
-            ("table", reads.Dialect.Table("backend_state"), ColumnKind.Text)
+        var hasTables = Sql.Of(dialect =>
+            dialect.IsSqlite
+                ? "SELECT 1 FROM sqlite_master WHERE name = 'backend_state'"
+                : "SELECT 1 WHERE to_regclass('coordination.backend_state') IS NOT NULL"
         );
         return await reads.QueryAsync(hasTables, _ => 1, cancellationToken) is []
             ? []

@@ -6,9 +6,9 @@ namespace Coordination.Operations;
 /// <summary>Reads the spend report and the open spend alerts.</summary>
 internal sealed class SpendReads(Reads reads, TimeProvider time)
 {
-    private const int MostDays = 3_660;
-    private const int MostRows = 500;
-    private const int MostAlertsOfOneKind = 150;
+    private const int MaxDays = 3_660;
+    private const int MaxRows = 500;
+    private static readonly Sql MaxAlertsOfOneKind = $"150";
     private readonly SqlDialect sql = reads.Dialect;
 
     /// <summary>Breaks down the cost of the last UTC days, including today.</summary>
@@ -16,7 +16,7 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
     public async Task<SpendReport> ReportAsync(string? by, int days, CancellationToken cancellationToken)
     {
         var axis = Choice.OneOf("by", by, SpendQueries.Axes) ?? "agent";
-        if (days is < 1 or > MostDays)
+        if (days is < 1 or > MaxDays)
             throw Refusal.BadRequest("The period is out of range", new BodyProblem("BAD_VALUE", "days", "'days' must be from 1 to 3,660."));
         var since = BudgetRules.PeriodAt(BudgetPeriod.Day, time.GetUtcNow().AddDays(1 - days)).Start;
         // One query for all groups: a second one for the total could see calls that were settled in between.
@@ -25,38 +25,38 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
             row => SpendQueries.Read(sql, [axis], row),
             cancellationToken
         );
-        var rows = groups.Take(MostRows).Select(group => new SpendRow(group.Keys[0], group.Spend));
+        var rows = groups.Take(MaxRows).Select(group => new SpendRow(group.Keys[0], group.Spend));
         return new SpendReport(
             axis,
             since,
             Sum(groups),
             [.. axis == "day" ? rows.OrderByDescending(row => row.Key, StringComparer.Ordinal) : rows],
-            Sum(groups.Skip(MostRows))
+            Sum(groups.Skip(MaxRows))
         );
     }
 
     /// <summary>Lists the newest open alerts. Holds and warnings are limited separately, so that neither crowds out the other.</summary>
     public Task<IReadOnlyList<SpendAlert>> AlertsAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT a.id, a.kind, a.message, a.raised_at, a.run_id, a.agent_type, t.owner, a.budget_id,
-                  (SELECT count(*) FROM {sql.Table("budget_wait")} w WHERE w.budget_id = a.budget_id)
-                FROM (SELECT *, row_number() OVER (PARTITION BY kind = 'budget-held' ORDER BY raised_at DESC, id) AS number
-                  FROM {sql.Table("coord_v1_spend_alerts")} WHERE is_open) a
-                LEFT JOIN {sql.Table("agent_type")} t ON t.agent_type = a.agent_type
-                WHERE a.number <= {MostAlertsOfOneKind} ORDER BY a.number
-                """
-            ),
+            $"""
+            SELECT a.id, a.kind, a.message, a.raised_at, a.run_id, a.agent_type, t.owner, a.budget_id,
+              (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = a.budget_id) AS waiting
+            FROM (SELECT *, row_number() OVER (PARTITION BY kind = 'budget-held' ORDER BY raised_at DESC, id) AS number
+              FROM coordination.coord_v1_spend_alerts WHERE is_open) a
+            LEFT JOIN coordination.agent_type t ON t.agent_type = a.agent_type
+            WHERE a.number <= {MaxAlertsOfOneKind} ORDER BY a.number
+            """,
             row => new SpendAlert(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetString(2),
-                sql.ReadTime(row, 3),
-                sql.Id(row, 4),
-                row.Text(5),
-                row.Text(6),
-                row.GetString(1) == "budget-held" ? new BudgetHold(row.GetString(7), row.GetString(2), (int)row.GetInt64(8)) : null
+                row.Text("id"),
+                row.Text("kind"),
+                row.Text("message"),
+                row.Time("raised_at"),
+                row.IdOrNull("run_id"),
+                row.TextOrNull("agent_type"),
+                row.TextOrNull("owner"),
+                row.Text("kind") == "budget-held"
+                    ? new BudgetHold(row.Text("budget_id"), row.Text("message"), (int)row.Long("waiting"))
+                    : null
             ),
             cancellationToken
         );

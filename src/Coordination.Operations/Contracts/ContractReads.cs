@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Sagas.Registry;
 
@@ -53,35 +52,31 @@ internal sealed record SchemaTexts(string? Input, string? Output);
 /// <summary>Reads contracts with their deprecations and schema changes.</summary>
 internal sealed class ContractReads(Reads reads)
 {
-    private const int MostContracts = 5_000;
-    private const int MostChanges = 200;
-    private const string Matches = "(@type IS NULL OR c.agent_type = @type) AND (@contract IS NULL OR c.contract = @contract)";
-    private readonly SqlDialect sql = reads.Dialect;
+    private static readonly Sql MaxContracts = $"5000";
+    private static readonly Sql MaxChanges = $"200";
+    private static readonly TimeSpan LiveFor = TimeSpan.FromMilliseconds(ContractStore.LiveForMs);
 
     /// <summary>Lists contracts by agent type and name. A null filter matches all.</summary>
     public async Task<IReadOnlyList<ContractView>> ListAsync(string? agentType, string? contract, CancellationToken cancellationToken)
     {
-        StatementParameter[] filter = [("type", agentType, ColumnKind.Text), ("contract", contract, ColumnKind.Text)];
-        var changes = await ChangesAsync(filter, cancellationToken);
+        Sql matches = $"({agentType} IS NULL OR c.agent_type = {agentType}) AND ({contract} IS NULL OR c.contract = {contract})";
+        var changes = await ChangesAsync(matches, cancellationToken);
         return await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT c.agent_type, c.contract, t.owner, c.deprecated_from, c.retired_from, c.successor, COALESCE(c.retired_from <= {sql.Now}, FALSE)
-                FROM {sql.Table("coord_v1_agent_contracts")} c JOIN {sql.Table("coord_v1_agent_types")} t ON t.agent_type = c.agent_type
-                WHERE {Matches} ORDER BY c.agent_type, c.contract LIMIT {MostContracts}
-                """,
-                filter
-            ),
+            $"""
+            SELECT c.agent_type, c.contract, t.owner, c.deprecated_from, c.retired_from, c.successor, COALESCE(c.retired_from <= {Sql.Now}, FALSE) AS is_retired
+            FROM coordination.coord_v1_agent_contracts c JOIN coordination.coord_v1_agent_types t ON t.agent_type = c.agent_type
+            WHERE {matches} ORDER BY c.agent_type, c.contract LIMIT {MaxContracts}
+            """,
             row => new ContractView(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetBoolean(6) ? ContractView.Retired
-                    : row.IsDBNull(3) ? ContractView.Active
+                row.Text("agent_type"),
+                row.Text("contract"),
+                row.Bool("is_retired") ? ContractView.Retired
+                    : row.IsNull("deprecated_from") ? ContractView.Active
                     : ContractView.Deprecated,
-                row.Text(2),
-                sql.Time(row, 3),
-                sql.Time(row, 4),
-                row.Text(5),
+                row.TextOrNull("owner"),
+                row.TimeOrNull("deprecated_from"),
+                row.TimeOrNull("retired_from"),
+                row.TextOrNull("successor"),
                 [.. changes[KeyOf(row)]]
             ),
             cancellationToken
@@ -91,41 +86,35 @@ internal sealed class ContractReads(Reads reads)
     /// <summary>Returns null if the agent type has no such contract.</summary>
     public Task<SchemaTexts?> SchemasAsync(ContractKey key, CancellationToken cancellationToken) =>
         reads.FindAsync(
-            new Statement(
-                $"SELECT input_schema, output_schema FROM {sql.Table("coord_v1_agent_contracts")} WHERE agent_type = @type AND contract = @contract",
-                ("type", key.AgentType, ColumnKind.Text),
-                ("contract", key.Contract, ColumnKind.Text)
-            ),
-            row => new SchemaTexts(row.Text(0), row.Text(1)),
+            $"SELECT input_schema, output_schema FROM coordination.coord_v1_agent_contracts WHERE agent_type = {key.AgentType} AND contract = {key.Contract}",
+            row => new SchemaTexts(row.TextOrNull("input_schema"), row.TextOrNull("output_schema")),
             cancellationToken
         );
 
     /// <summary>A change stays open while its workers are alive, or until another schema is announced after they have stopped.</summary>
-    private async Task<ILookup<ContractKey, SchemaChange>> ChangesAsync(StatementParameter[] filter, CancellationToken cancellationToken)
+    private async Task<ILookup<ContractKey, SchemaChange>> ChangesAsync(Sql matches, CancellationToken cancellationToken)
     {
-        var schemas = sql.Table("contract_schema");
-        var siblings = $"FROM {schemas} s WHERE s.agent_type = c.agent_type AND s.contract = c.contract";
+        Sql siblings = $"FROM coordination.contract_schema s WHERE s.agent_type = c.agent_type AND s.contract = c.contract";
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT c.agent_type, c.contract, c.hash, c.build, c.first_seen_at, c.last_seen_at, c.input_schema, c.output_schema, a.input_schema, a.output_schema
-                FROM {schemas} c JOIN {schemas} a ON a.agent_type = c.agent_type AND a.contract = c.contract
-                  AND a.hash = (SELECT s.hash {siblings} AND s.accepted_at IS NOT NULL ORDER BY s.accepted_at DESC, s.hash LIMIT 1)
-                WHERE c.accepted_at IS NULL AND {Matches}
-                  AND (c.last_seen_at > {sql.NowPlus("@ago")} OR NOT EXISTS (SELECT 1 {siblings} AND s.last_seen_at > c.last_seen_at))
-                ORDER BY c.first_seen_at DESC, c.hash LIMIT {MostChanges}
-                """,
-                [.. filter, ("ago", -ContractStore.LiveForMs, ColumnKind.Int64)]
-            ),
+            $"""
+            SELECT c.agent_type, c.contract, c.hash, c.build, c.first_seen_at, c.last_seen_at, c.input_schema, c.output_schema, a.input_schema AS accepted_input, a.output_schema AS accepted_output
+            FROM coordination.contract_schema c JOIN coordination.contract_schema a ON a.agent_type = c.agent_type AND a.contract = c.contract
+              AND a.hash = (SELECT s.hash {siblings} AND s.accepted_at IS NOT NULL ORDER BY s.accepted_at DESC, s.hash LIMIT 1)
+            WHERE c.accepted_at IS NULL AND {matches}
+              AND (c.last_seen_at > {-LiveFor:fromNow} OR NOT EXISTS (SELECT 1 {siblings} AND s.last_seen_at > c.last_seen_at))
+            ORDER BY c.first_seen_at DESC, c.hash LIMIT {MaxChanges}
+            """,
             row =>
                 (
                     Key: KeyOf(row),
                     Change: new SchemaChange(
-                        row.GetString(2),
-                        row.GetString(3),
-                        sql.ReadTime(row, 4),
-                        sql.ReadTime(row, 5),
-                        SchemaPair.Parse(row.Text(6), row.Text(7)).ChangesSince(SchemaPair.Parse(row.Text(8), row.Text(9)))
+                        row.Text("hash"),
+                        row.Text("build"),
+                        row.Time("first_seen_at"),
+                        row.Time("last_seen_at"),
+                        SchemaPair
+                            .Parse(row.TextOrNull("input_schema"), row.TextOrNull("output_schema"))
+                            .ChangesSince(SchemaPair.Parse(row.TextOrNull("accepted_input"), row.TextOrNull("accepted_output")))
                     )
                 ),
             cancellationToken
@@ -133,5 +122,5 @@ internal sealed class ContractReads(Reads reads)
         return rows.ToLookup(row => row.Key, row => row.Change);
     }
 
-    private static ContractKey KeyOf(DbDataReader row) => new(row.GetString(0), row.GetString(1));
+    private static ContractKey KeyOf(Row row) => new(row.Text("agent_type"), row.Text("contract"));
 }

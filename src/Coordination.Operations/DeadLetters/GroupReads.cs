@@ -2,41 +2,45 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Counts open letters by what failed, from an index alone; one reading for all viewers of two seconds.</summary>
+/// <summary>Counts open dead letters by cause, from an index alone. All viewers share a result for two seconds.</summary>
 internal sealed class GroupReads
 {
-    private const int MostRows = 20_000;
+    private static readonly Sql MaxRows = $"20000";
+    private static readonly Sql Window = Sql.Raw($"{Listing<LetterRow>.Window}");
     private readonly Reads reads;
-    private readonly SqlDialect sql;
     private readonly TimeProvider time;
     private readonly Shared<Known> shared;
 
     public GroupReads(Reads reads, TimeProvider time)
     {
-        (this.reads, sql, this.time) = (reads, reads.Dialect, time);
+        (this.reads, this.time) = (reads, time);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
 
-    /// <summary>The most first.</summary>
+    /// <summary>Lists the groups, the largest first.</summary>
     public async Task<LetterGroups> GetAsync(CancellationToken cancellationToken) => (await shared.GetAsync(cancellationToken)).Groups;
 
-    /// <summary>How the database knows the letters of this fingerprint; null when there are none, or none but very old ones.</summary>
+    /// <summary>Returns the stored group key of a fingerprint, or null if no open or recent dead letter has it.</summary>
     public async Task<string?> AlikeAsync(string fingerprint, CancellationToken cancellationToken)
     {
         var known = await shared.GetAsync(cancellationToken);
         if (known.Alike.TryGetValue(fingerprint, out var alike))
             return alike;
         var recent = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT DISTINCT alike, direction, endpoint, reason, message_type, error
-                FROM (SELECT * FROM {sql.Table("coord_v1_dead_letters")} ORDER BY id DESC LIMIT {Listing<LetterRow>.Window}) AS recent
-                """
-            ),
+            $"""
+            SELECT DISTINCT alike, direction, endpoint, reason, message_type, error
+            FROM (SELECT * FROM coordination.coord_v1_dead_letters ORDER BY id DESC LIMIT {Window}) AS recent
+            """,
             row =>
                 (
-                    Alike: row.GetString(0),
-                    Kind: new LetterKind(row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(4), row.Text(5))
+                    Alike: row.Text("alike"),
+                    Kind: new LetterKind(
+                        row.Text("direction"),
+                        row.Text("endpoint"),
+                        row.Text("reason"),
+                        row.Text("message_type"),
+                        row.TextOrNull("error")
+                    )
                 ),
             cancellationToken
         );
@@ -46,38 +50,43 @@ internal sealed class GroupReads
     private async Task<Known> ReadAsync(CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var age = reads.IsPostgres
-            ? "floor(extract(epoch FROM (CAST(@now AS timestamptz) - parked_at)) / 3600)::int"
-            : "(@now - parked_at) / 3600000000";
+        var since = now.AddHours(-Spark.Hours);
+        var age = reads.Dialect.IsSqlite
+            ? (Sql)$"({now} - parked_at) / 3600000000"
+            : (Sql)$"floor(extract(epoch FROM (CAST({now} AS timestamptz) - parked_at)) / 3600)::int";
         var counts = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT alike, CASE WHEN parked_at > @since THEN {age} ELSE -1 END AS hours, count(*), min(parked_at), max(parked_at), count(replaces), max(id)
-                FROM {sql.Table("coord_v1_dead_letters")} WHERE state = 'open' GROUP BY 1, 2 LIMIT {MostRows}
-                """,
-                ("now", now, ColumnKind.Time),
-                ("since", now.AddHours(-Spark.Hours), ColumnKind.Time)
-            ),
+            $"""
+            SELECT alike, CASE WHEN parked_at > {since} THEN {age} ELSE -1 END AS hours, count(*) AS letters,
+              min(parked_at) AS first_at, max(parked_at) AS last_at, count(replaces) AS repeats, max(id) AS newest_id
+            FROM coordination.coord_v1_dead_letters WHERE state = 'open' GROUP BY 1, 2 LIMIT {MaxRows}
+            """,
             row => new Counted(
-                row.GetString(0),
-                (int)row.GetInt64(1),
-                (int)row.GetInt64(2),
-                sql.ReadTime(row, 3),
-                sql.ReadTime(row, 4),
-                (int)row.GetInt64(5),
-                row.GetInt64(6)
+                row.Text("alike"),
+                (int)row.Long("hours"),
+                (int)row.Long("letters"),
+                row.Time("first_at"),
+                row.Time("last_at"),
+                (int)row.Long("repeats"),
+                row.Long("newest_id")
             ),
             cancellationToken
         );
         var groups = counts.GroupBy(count => count.Alike, StringComparer.Ordinal).ToList();
+        var newest = groups.Select(group => group.Max(count => count.NewestId));
         var kinds = (
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT alike, direction, endpoint, reason, message_type, error FROM {sql.Table("coord_v1_dead_letters")} WHERE {sql.AnyOf("id", "@ids")}",
-                    new StatementParameter("ids", groups.Select(group => group.Max(count => count.NewestId)).ToArray(), ColumnKind.Int64)
-                ),
+                $"SELECT alike, direction, endpoint, reason, message_type, error FROM coordination.coord_v1_dead_letters WHERE id {newest:in}",
                 row =>
-                    (row.GetString(0), new LetterKind(row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(4), row.Text(5))),
+                    (
+                        row.Text("alike"),
+                        new LetterKind(
+                            row.Text("direction"),
+                            row.Text("endpoint"),
+                            row.Text("reason"),
+                            row.Text("message_type"),
+                            row.TextOrNull("error")
+                        )
+                    ),
                 cancellationToken
             )
         )

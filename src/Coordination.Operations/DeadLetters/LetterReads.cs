@@ -1,23 +1,20 @@
-using System.Data.Common;
 using System.Globalization;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Which letters; what is null does not matter.</summary>
+/// <summary>Selects dead letters. A null member matches all.</summary>
 internal sealed record LetterQuery(string? Group, Guid? Run, string? Reason, string? Type, bool Settled, string? Words);
 
-/// <summary>Reads letters, the newest first, and one with all that became of it.</summary>
+/// <summary>Reads dead letters, the newest first, and the history of one.</summary>
 internal sealed class LetterReads(Reads reads, GroupReads groups)
 {
-    private const string Columns =
-        "id, direction, endpoint, reason, detail, error, parked_at, attempts, message_type, message_id, run_id, state, replaces, replaced_by, settled_at, settled_by, "
-        + "settled_because";
+    private static readonly Sql Columns =
+        $"id, direction, endpoint, reason, detail, error, parked_at, attempts, message_type, message_id, run_id, state, replaces, replaced_by, settled_at, settled_by, "
+        + $"settled_because";
 
-    /// <summary>Versions and retries of one message that are followed in each direction.</summary>
-    private const int LongestHistory = 50;
-
-    private readonly SqlDialect sql = reads.Dialect;
+    /// <summary>The maximum number of versions and retries of one message that are followed in each direction.</summary>
+    private static readonly Sql MaxHistory = $"50";
 
     public async Task<LetterPage> PageAsync(LetterQuery query, string? after, int size, CancellationToken cancellationToken)
     {
@@ -25,37 +22,27 @@ internal sealed class LetterReads(Reads reads, GroupReads groups)
         if (query.Group is { Length: > 0 } group && (alike = await groups.AlikeAsync(group, cancellationToken)) is null)
             return new LetterPage([], null);
         var (_, _, id) = Cursor.Place(after);
-        var words = Search.Pattern(query.Words);
-        // With a state that an index holds, the group is in that index; of all letters ever parked it is not.
-        string[] group1 = alike is null ? [] : ["alike = @alike"];
+        var before = long.TryParse(id, CultureInfo.InvariantCulture, out var last) ? last : 0;
+        // Only the index of open dead letters contains the group.
+        var inGroup = Conditions.If(alike is not null, $"alike = {alike}");
         var listing = new Listing<LetterRow>
         {
-            Source = sql.Table("coord_v1_dead_letters"),
+            Source = $"coordination.coord_v1_dead_letters",
             Columns = Columns,
-            Order = "id DESC",
+            Order = $"id DESC",
             Where =
             [
-                .. query.Settled ? (string[])[] : ["state = 'open'", .. group1],
-                .. query.Run is null ? (string[])[] : ["run_id = @run"],
-                .. id == "" ? (string[])[] : ["id < @id"],
+                Conditions.If(!query.Settled, $"state = 'open'"),
+                query.Settled ? null : inGroup,
+                Conditions.If(query.Run is not null, $"run_id = {query.Run}"),
+                Conditions.If(id != "", $"id < {before}"),
             ],
             Filters =
             [
-                .. query.Settled ? group1 : [],
-                .. string.IsNullOrEmpty(query.Reason) ? (string[])[] : ["reason = @reason"],
-                .. string.IsNullOrEmpty(query.Type) ? (string[])[] : ["message_type = @type"],
-                .. words is null
-                    ? (string[])[]
-                    : [Search.In("@words", "detail", "endpoint", "message_type", "coalesce(error, '')", "reason")],
-            ],
-            Parameters =
-            [
-                ("alike", alike, ColumnKind.Text),
-                ("run", query.Run, ColumnKind.Uuid),
-                ("id", long.TryParse(id, CultureInfo.InvariantCulture, out var last) ? last : 0, ColumnKind.Int64),
-                ("reason", query.Reason, ColumnKind.Text),
-                ("type", query.Type, ColumnKind.Text),
-                ("words", words, ColumnKind.Text),
+                query.Settled ? inGroup : null,
+                Conditions.If(!string.IsNullOrEmpty(query.Reason), $"reason = {query.Reason}"),
+                Conditions.If(!string.IsNullOrEmpty(query.Type), $"message_type = {query.Type}"),
+                Search.In(query.Words, "detail", "endpoint", "message_type", "coalesce(error, '')", "reason"),
             ],
             Read = Read,
             CursorOf = letter => Cursor.Write(0, "", $"{letter.Id}"),
@@ -64,78 +51,73 @@ internal sealed class LetterReads(Reads reads, GroupReads groups)
         return new LetterPage(rows, next);
     }
 
-    /// <summary>A letter with its failed attempts as JSON and its size.</summary>
+    /// <summary>Returns a dead letter with its failed attempts as JSON, and its size.</summary>
     public async Task<(LetterRow Row, string? Failures, int Bytes)?> FindAsync(long id, CancellationToken cancellationToken)
     {
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT {Columns}, failures, bytes FROM {sql.Table("coord_v1_dead_letters")} WHERE id = @id",
-                new StatementParameter("id", id, ColumnKind.Int64)
-            ),
-            row => (Read(row), row.Text(17), row.GetInt32(18)),
+            $"SELECT {Columns}, failures, bytes FROM coordination.coord_v1_dead_letters WHERE id = {id}",
+            row => (Read(row), row.TextOrNull("failures"), row.Int("bytes")),
             cancellationToken
         );
         return rows is [var one] ? one : null;
     }
 
-    /// <summary>Its headers and addresses as JSON; with its body where that may be seen.</summary>
+    /// <summary>Returns its headers and addresses as JSON, and optionally its body.</summary>
     public async Task<(string? Meta, byte[]? Body)> ContentAsync(long id, bool withBody, CancellationToken cancellationToken)
     {
+        var body = Sql.If(withBody, $", body");
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT meta{(withBody ? ", body" : "")} FROM {sql.Table("coord_v1_dead_letter_bodies")} WHERE id = @id",
-                new StatementParameter("id", id, ColumnKind.Int64)
-            ),
-            row => (row.Text(0), withBody ? row.GetFieldValue<byte[]>(1) : null),
+            $"SELECT meta{body} FROM coordination.coord_v1_dead_letter_bodies WHERE id = {id}",
+            row => (row.TextOrNull("meta"), withBody ? row.Bytes("body") : null),
             cancellationToken
         );
         return rows is [var one] ? one : (null, null);
     }
 
-    /// <summary>It and all it replaces or that replaced it, the oldest first.</summary>
-    public Task<IReadOnlyList<LetterRow>> HistoryAsync(long id, CancellationToken cancellationToken)
-    {
-        var letters = sql.Table("coord_v1_dead_letters");
-        return reads.QueryAsync(
-            new Statement(
-                $"""
-                WITH RECURSIVE earlier(id, other, far) AS (
-                    SELECT id, replaces, 0 FROM {letters} WHERE id = @id
-                    UNION ALL SELECT l.id, l.replaces, e.far + 1 FROM earlier e JOIN {letters} l ON l.id = e.other WHERE e.far < {LongestHistory}),
-                later(id, other, far) AS (
-                    SELECT id, replaced_by, 0 FROM {letters} WHERE id = @id
-                    UNION ALL SELECT l.id, l.replaced_by, e.far + 1 FROM later e JOIN {letters} l ON l.id = e.other WHERE e.far < {LongestHistory})
-                SELECT {Columns} FROM {letters} WHERE id IN (SELECT id FROM earlier UNION SELECT id FROM later) ORDER BY id
-                """,
-                new StatementParameter("id", id, ColumnKind.Int64)
-            ),
+    /// <summary>Lists a dead letter with its predecessors and successors, the oldest first.</summary>
+    public Task<IReadOnlyList<LetterRow>> HistoryAsync(long id, CancellationToken cancellationToken) =>
+        reads.QueryAsync(
+            $"""
+            WITH RECURSIVE earlier(id, other, far) AS (
+                SELECT id, replaces, 0 FROM coordination.coord_v1_dead_letters WHERE id = {id}
+                UNION ALL SELECT l.id, l.replaces, e.far + 1 FROM earlier e JOIN coordination.coord_v1_dead_letters l ON l.id = e.other WHERE e.far < {MaxHistory}),
+            later(id, other, far) AS (
+                SELECT id, replaced_by, 0 FROM coordination.coord_v1_dead_letters WHERE id = {id}
+                UNION ALL SELECT l.id, l.replaced_by, e.far + 1 FROM later e JOIN coordination.coord_v1_dead_letters l ON l.id = e.other WHERE e.far < {MaxHistory})
+            SELECT {Columns} FROM coordination.coord_v1_dead_letters WHERE id IN (SELECT id FROM earlier UNION SELECT id FROM later) ORDER BY id
+            """,
             Read,
             cancellationToken
         );
-    }
 
-    private LetterRow Read(DbDataReader row)
+    private static LetterRow Read(Row row)
     {
-        var kind = new LetterKind(row.GetString(1), row.GetString(2), row.GetString(3), row.GetString(8), row.Text(5));
+        var kind = new LetterKind(
+            row.Text("direction"),
+            row.Text("endpoint"),
+            row.Text("reason"),
+            row.Text("message_type"),
+            row.TextOrNull("error")
+        );
         return new LetterRow(
-            row.GetInt64(0),
+            row.Long("id"),
             kind.Direction,
             kind.Endpoint,
             kind.Reason,
-            row.GetString(4),
+            row.Text("detail"),
             kind.Error,
-            sql.ReadTime(row, 6),
-            row.GetInt32(7),
+            row.Time("parked_at"),
+            row.Int("attempts"),
             kind.MessageType,
-            sql.ReadGuid(row, 9),
-            sql.Id(row, 10),
-            row.GetString(11),
+            row.Id("message_id"),
+            row.IdOrNull("run_id"),
+            row.Text("state"),
             kind.Fingerprint,
-            row.Long(12),
-            row.Long(13),
-            sql.Time(row, 14),
-            row.Text(15),
-            row.Text(16)
+            row.LongOrNull("replaces"),
+            row.LongOrNull("replaced_by"),
+            row.TimeOrNull("settled_at"),
+            row.TextOrNull("settled_by"),
+            row.TextOrNull("settled_because")
         );
     }
 }

@@ -1,10 +1,9 @@
-using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads effects: those in doubt first, the longest in doubt before others; then the latest.</summary>
+/// <summary>Reads effects: those in doubt, the oldest first, and then the others, the newest first.</summary>
 internal sealed class EffectReads(Reads reads)
 {
     public static readonly string[] Statuses =
@@ -20,7 +19,12 @@ internal sealed class EffectReads(Reads reads)
         "givenup",
     ];
 
-    private readonly SqlDialect sql = reads.Dialect;
+    private static readonly Sql Columns = $"""
+        run_id, (SELECT name FROM coordination.coord_v1_runs r WHERE r.run_id = listed.run_id LIMIT 1) AS run_name, step_id, effect_key, compensating,
+        tool, class, scope, status, calls, created_at, changed_at,
+        CASE WHEN status <> 'succeeded' THEN (SELECT j.detail FROM coordination.coord_v1_journal j WHERE j.run_id = listed.run_id
+          AND j.effect_key = listed.effect_key AND j.detail IS NOT NULL ORDER BY j.seq DESC LIMIT 1) END AS last_detail
+        """;
 
     public async Task<EffectPage> PageAsync(
         string? status,
@@ -33,22 +37,26 @@ internal sealed class EffectReads(Reads reads)
     )
     {
         var (part, at, key) = Cursor.Place(after);
-        string[] whose = tenants is null ? [] : [sql.AnyOf("tenant", "@tenants")];
-        StatementParameter theirs = ("tenants", tenants?.ToArray(), ColumnKind.Text);
-        var doubt = List(["status = 'indoubt'"], "changed_at, effect_key", ">", 0, part == 0 ? at : "", key, run, words, whose, theirs);
-        var rest = List(
-            [],
-            "created_at DESC, effect_key DESC",
-            "<",
-            1,
-            part == 1 ? at : "",
-            key,
-            run,
-            words,
-            [status is null ? "status <> 'indoubt'" : "status = @status", .. whose],
-            ("status", status, ColumnKind.Text),
-            theirs
-        );
+        var joined = JoinedRunSql.Of(reads.Dialect, run.GetValueOrDefault());
+        var ofRun = Conditions.If(run is not null, $"run_id = {joined}");
+        Sql?[] filters = [Conditions.Tenants(tenants), Search.In(words, "effect_key", "tool", "scope", "step_id")];
+        var doubt = new Listing<EffectView>
+        {
+            Source = $"coordination.coord_v1_effects",
+            Columns = Columns,
+            Order = $"changed_at, effect_key",
+            Where = [$"status = 'indoubt'", ofRun, After($"(changed_at, effect_key) >", part == 0 ? at : "", key)],
+            Filters = filters,
+            Read = Read,
+            CursorOf = effect => Cursor.Write(0, effect.ChangedAt, effect.Key),
+        };
+        var rest = doubt with
+        {
+            Order = $"created_at DESC, effect_key DESC",
+            Where = [ofRun, After($"(created_at, effect_key) <", part == 1 ? at : "", key)],
+            Filters = [status is null ? (Sql)$"status <> 'indoubt'" : (Sql)$"status = {status}", .. filters],
+            CursorOf = effect => Cursor.Write(1, effect.CreatedAt, effect.Key),
+        };
         var (rows, next) = status switch
         {
             "indoubt" => await doubt.PageAsync(reads, size, cancellationToken),
@@ -58,83 +66,37 @@ internal sealed class EffectReads(Reads reads)
         return new EffectPage(await AskedAsync(rows, cancellationToken), next);
     }
 
-    private Listing<EffectView> List(
-        string[] where,
-        string order,
-        string beyond,
-        int part,
-        string at,
-        string key,
-        Guid? run,
-        string? words,
-        string[] filters,
-        params StatementParameter[] more
-    )
+    /// <summary>Completes a comparison with the cursor's position. Returns null for the first page.</summary>
+    private static Sql? After(Sql comparison, string at, string key)
     {
-        var time = part == 0 ? "changed_at" : "created_at";
-        return new Listing<EffectView>
-        {
-            Source = sql.Table("coord_v1_effects"),
-            Columns = $"""
-                run_id, (SELECT name FROM {sql.Table(
-                    "coord_v1_runs"
-                )} r WHERE r.run_id = listed.run_id LIMIT 1) AS run_name, step_id, effect_key, compensating,
-                tool, class, scope, status, calls, created_at, changed_at,
-                CASE WHEN status <> 'succeeded' THEN (SELECT j.detail FROM {sql.Table("coord_v1_journal")} j WHERE j.run_id = listed.run_id
-                    AND j.effect_key = listed.effect_key AND j.detail IS NOT NULL ORDER BY j.seq DESC LIMIT 1) END AS last_detail
-                """,
-            Order = order,
-            Where =
-            [
-                .. where,
-                .. run is null ? (string[])[] : [$"run_id = {JoinedRuns.Sql(sql)}"],
-                .. at == "" ? (string[])[] : [$"({time}, effect_key) {beyond} (@at, @key)"],
-            ],
-            Filters =
-            [
-                .. filters,
-                .. Search.Pattern(words) is null ? (string[])[] : [Search.In("@words", "effect_key", "tool", "scope", "step_id")],
-            ],
-            Parameters =
-            [
-                ("run", run, ColumnKind.Uuid),
-                ("words", Search.Pattern(words), ColumnKind.Text),
-                .. at == "" ? (StatementParameter[])[] : [("at", Cursor.Time(at), ColumnKind.Time), ("key", key, ColumnKind.Text)],
-                .. more,
-            ],
-            Read = Read,
-            CursorOf = effect => Cursor.Write(part, part == 0 ? effect.ChangedAt : effect.CreatedAt, effect.Key),
-        };
+        if (at == "")
+            return null;
+        var time = Cursor.Time(at);
+        return $"{comparison} ({time}, {key})";
     }
 
-    /// <summary>What can be answered: the question a step waits for, and whatever is in doubt of a run that is over.</summary>
+    /// <summary>Adds the question to each effect that can be resolved: one that a step waits for, or one in doubt of a run that has ended.</summary>
     private async Task<IReadOnlyList<EffectView>> AskedAsync(IReadOnlyList<EffectView> effects, CancellationToken cancellationToken)
     {
         var doubted = effects.Where(effect => effect.Status == "indoubt").Select(effect => effect.RunId).Distinct().ToArray();
         if (doubted.Length == 0)
             return effects;
         var asked = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.run_id, s.question_id, {StepQuestion.Body(sql)}
-                FROM {sql.Table("coord_v1_steps")} s WHERE {sql.AnyOf("s.run_id", "@runs")} AND s.question_id IS NOT NULL
-                """,
-                new StatementParameter("runs", doubted, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT s.run_id, s.question_id, {StepQuestion.Body} AS question
+            FROM coordination.coord_v1_steps s WHERE s.run_id {doubted:in} AND s.question_id IS NOT NULL
+            """,
             row =>
                 (
-                    Id: (sql.ReadGuid(row, 0), row.GetString(1)),
-                    Answer: Questions.EffectOf(row.GetString(1)) is null ? null : StepQuestion.SchemaIn(row.Text(2))
+                    Id: (row.Id("run_id"), row.Text("question_id")),
+                    Answer: Questions.EffectOf(row.Text("question_id")) is null ? null : StepQuestion.SchemaIn(row.TextOrNull("question"))
                 ),
             cancellationToken
         );
-        var over = (
+        var ended = (
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT run_id FROM {sql.Table("coord_v1_runs")} WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL",
-                    new StatementParameter("runs", doubted, ColumnKind.Uuid)
-                ),
-                row => sql.ReadGuid(row, 0),
+                $"SELECT run_id FROM coordination.coord_v1_runs WHERE run_id {doubted:in} AND ended_at IS NOT NULL",
+                row => row.Id("run_id"),
                 cancellationToken
             )
         ).ToHashSet();
@@ -151,7 +113,7 @@ internal sealed class EffectReads(Reads reads)
                         ResultExample = EffectResult.ExampleOf(answer),
                         ResultSchema = EffectResult.ExampleOf(answer) is null ? null : FormSchema.Of(EffectResult.SchemaOf(answer)),
                     }
-                : effect.Status == "indoubt" && over.Contains(effect.RunId)
+                : effect.Status == "indoubt" && ended.Contains(effect.RunId)
                     ? effect with
                     {
                         QuestionId = EffectState.QuestionOf(effect.Key, effect.Calls),
@@ -161,22 +123,22 @@ internal sealed class EffectReads(Reads reads)
         ];
     }
 
-    private EffectView Read(DbDataReader row) =>
+    private static EffectView Read(Row row) =>
         new(
-            sql.ReadGuid(row, 0),
-            row.Text(1) ?? "",
-            row.GetString(2),
-            row.GetString(3),
-            row.GetBoolean(4),
-            row.GetString(5),
-            row.GetString(6),
-            row.GetString(7),
-            row.GetString(8),
-            row.GetInt32(9),
-            sql.ReadTime(row, 10),
-            sql.ReadTime(row, 11),
+            row.Id("run_id"),
+            row.TextOrNull("run_name") ?? "",
+            row.Text("step_id"),
+            row.Text("effect_key"),
+            row.Bool("compensating"),
+            row.Text("tool"),
+            row.Text("class"),
+            row.Text("scope"),
+            row.Text("status"),
+            row.Int("calls"),
+            row.Time("created_at"),
+            row.Time("changed_at"),
             null,
             null,
-            row.Text(12)
+            row.TextOrNull("last_detail")
         );
 }

@@ -3,35 +3,33 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>What a step asks now.</summary>
-/// <param name="Subject">Another text for each time that it asks.</param>
+/// <summary>The open question of a step.</summary>
+/// <param name="Subject">Identifies the question, and differs each time that it is asked.</param>
 /// <param name="QuestionId">The open question's id.</param>
-/// <param name="Schema">JSON Schema of the answer; null: anything will do.</param>
+/// <param name="Schema">The JSON Schema of the answer, or null if any answer is valid.</param>
 internal sealed record StepQuestion(string Subject, string QuestionId, JsonElement? Schema)
 {
-    /// <summary>Null when the step asks nothing.</summary>
-    public static async Task<StepQuestion?> OfAsync(Reads reads, Guid run, string step, CancellationToken cancellationToken)
-    {
-        var sql = reads.Dialect;
-        var found = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.question_id, (SELECT max(h.id) FROM {sql.Table(
-                    "coord_v1_history"
-                )} h WHERE h.run_id = s.run_id AND h.step_id = s.step_id
-                    AND h.event = 'question-asked'), {Body(sql)}
-                FROM {sql.Table("coord_v1_steps")} s WHERE s.run_id = @run AND s.step_id = @step AND s.question_id IS NOT NULL
-                """,
-                ("run", run, ColumnKind.Uuid),
-                ("step", step, ColumnKind.Text)
-            ),
-            row => new StepQuestion($"run:{run}:{step}:{row.GetString(0)}:{row.Long(1)}", row.GetString(0), SchemaIn(row.Text(2))),
+    /// <summary>An expression for the stored question of the step <c>s</c>.</summary>
+    internal static readonly Sql Body =
+        $"(SELECT p.body FROM coordination.coord_v1_payloads p WHERE p.run_id = s.run_id AND p.step_id = s.step_id AND p.kind = 'question' LIMIT 1)";
+
+    /// <summary>Returns null if the step has no open question.</summary>
+    public static Task<StepQuestion?> OfAsync(Reads reads, Guid run, string step, CancellationToken cancellationToken) =>
+        reads.FindAsync(
+            $"""
+            SELECT s.question_id, {Body} AS question, (SELECT max(h.id) FROM coordination.coord_v1_history h
+              WHERE h.run_id = s.run_id AND h.step_id = s.step_id AND h.event = 'question-asked') AS history_id
+            FROM coordination.coord_v1_steps s WHERE s.run_id = {run} AND s.step_id = {step} AND s.question_id IS NOT NULL
+            """,
+            row =>
+            {
+                var (id, entry) = (row.Text("question_id"), row.LongOrNull("history_id"));
+                return new StepQuestion($"run:{run}:{step}:{id}:{entry}", id, SchemaIn(row.TextOrNull("question")));
+            },
             cancellationToken
         );
-        return found is [var question, ..] ? question : null;
-    }
 
-    /// <summary>What speaks against an answer.</summary>
+    /// <summary>Validates an answer against the schema.</summary>
     public IReadOnlyList<BodyProblem> ProblemsOf(JsonElement answer) =>
         Schema is { } schema ? ProblemsOf(schema, answer, "parameters.answer") : [];
 
@@ -39,14 +37,7 @@ internal sealed record StepQuestion(string Subject, string QuestionId, JsonEleme
     public static IReadOnlyList<BodyProblem> ProblemsOf(JsonElement schema, JsonElement value, string path) =>
         [.. JsonShape.Problems(schema, value, path).Select(problem => new BodyProblem("NOT_OF_ITS_SHAPE", problem.Path, problem.Message))];
 
-    /// <summary>SQL for the question of a step <c>s</c> as it is kept.</summary>
-    internal static string Body(SqlDialect sql)
-    {
-        var payloads = sql.Table("coord_v1_payloads");
-        return $"(SELECT p.body FROM {payloads} p WHERE p.run_id = s.run_id AND p.step_id = s.step_id AND p.kind = 'question' LIMIT 1)";
-    }
-
-    /// <summary>The schema in a question as it is kept.</summary>
+    /// <summary>Returns the answer's schema from a stored question.</summary>
     internal static JsonElement? SchemaIn(string? question)
     {
         if (question is null)

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
@@ -6,19 +5,18 @@ namespace Coordination.Operations;
 /// <summary>Reads who holds and who waits for locks.</summary>
 internal sealed class LockReads(Reads reads)
 {
-    private const string Request =
-        "run_id, step_id, compensating, agent_type, state, nested, COALESCE(granted_at, asked_at), closed_until, released_by";
-    private const string Summary = "tenant, name, count(ticket), min(CASE WHEN granted_at IS NULL THEN asked_at END)";
-    private const int MaxHolders = 20;
-    private const int MaxWaits = 100;
-    private const int MaxOverdue = 50;
-    private readonly SqlDialect sql = reads.Dialect;
-    private readonly string view = reads.Dialect.Table("coord_v1_locks");
+    private static readonly Sql Request =
+        $"run_id, step_id, compensating, agent_type, state, nested, COALESCE(granted_at, asked_at) AS since, closed_until, released_by";
+    private static readonly Sql Summary =
+        $"tenant, name, count(ticket) AS waiters, min(CASE WHEN granted_at IS NULL THEN asked_at END) AS oldest_wait_at";
+    private static readonly Sql MaxHolders = $"20";
+    private static readonly Sql MaxWaits = $"100";
+    private static readonly Sql MaxOverdue = $"50";
 
     public async Task<LockPage> PageAsync(NameQuery query, CancellationToken cancellationToken)
     {
         var found = await LocksAsync(
-            query.Complete(sql, $"SELECT {Summary} FROM {view}", "TRUE", "GROUP BY tenant, name"),
+            query.Complete(reads.Dialect, $"SELECT {Summary} FROM coordination.coord_v1_locks", grouping: $"GROUP BY tenant, name"),
             cancellationToken
         );
         var rows = found.Take(query.Size).ToList();
@@ -28,17 +26,14 @@ internal sealed class LockReads(Reads reads)
     /// <summary>Reads one name. A name without holders or waiters is free, not missing.</summary>
     public async Task<LockDetail> DetailAsync(string tenant, string name, string? after, int size, CancellationToken cancellationToken)
     {
-        StatementParameter[] key = [("tenant", tenant, ColumnKind.Text), ("name", name, ColumnKind.Text)];
         var found = await LocksAsync(
-            new Statement($"SELECT {Summary} FROM {view} WHERE tenant = @tenant AND name = @name GROUP BY tenant, name", key),
+            $"SELECT {Summary} FROM coordination.coord_v1_locks WHERE tenant = {tenant} AND name = {name} GROUP BY tenant, name",
             cancellationToken
         );
+        var (ticket, limit) = (Cursor.Read(after, 1, last => last[0].GetInt64()) ?? long.MinValue, Sql.Raw($"{size + 1}"));
         var waiters = await reads.QueryAsync(
-            new Statement(
-                $"SELECT {Request}, ticket FROM {view} WHERE tenant = @tenant AND name = @name AND ticket > @after ORDER BY ticket LIMIT {size + 1}",
-                [.. key, ("after", Cursor.Read(after, 1, last => last[0].GetInt64()) ?? long.MinValue, ColumnKind.Int64)]
-            ),
-            row => (Request: Read(row), Ticket: row.GetInt64(9)),
+            $"SELECT {Request}, ticket FROM coordination.coord_v1_locks WHERE tenant = {tenant} AND name = {name} AND ticket > {ticket} ORDER BY ticket LIMIT {limit}",
+            row => (Request: Read(row), Ticket: row.Long("ticket")),
             cancellationToken
         );
         return new LockDetail(
@@ -51,30 +46,32 @@ internal sealed class LockReads(Reads reads)
     /// <summary>Lists the locks with a waiter older than this, the longest wait first.</summary>
     public Task<IReadOnlyList<LockView>> OverdueAsync(DateTimeOffset askedBefore, CancellationToken cancellationToken) =>
         LocksAsync(
-            new Statement(
-                $"SELECT {Summary} FROM {view} WHERE granted_at IS NULL GROUP BY tenant, name HAVING min(asked_at) < @before ORDER BY 4 LIMIT {MaxOverdue}",
-                ("before", askedBefore, ColumnKind.Time)
-            ),
+            $"SELECT {Summary} FROM coordination.coord_v1_locks WHERE granted_at IS NULL GROUP BY tenant, name HAVING min(asked_at) < {askedBefore} ORDER BY 4 LIMIT {MaxOverdue}",
             cancellationToken
         );
 
     /// <summary>Finds what blocks a run's requests now. The run's own state names only the locks, because their holders change without it.</summary>
     public async Task<IReadOnlyList<LockWait>> WaitsAsync(Guid runId, CancellationToken cancellationToken)
     {
+        var run = JoinedRunSql.Of(reads.Dialect, runId);
         var waiting = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT w.tenant, w.name, w.step_id, w.asked_at, w.scope, count(o.ticket)
-                FROM {view} w LEFT JOIN {view} o ON o.tenant = w.tenant AND o.name = w.name AND o.scope = w.scope AND o.ticket < w.ticket
-                WHERE w.run_id = {JoinedRuns.Sql(sql)} AND w.granted_at IS NULL
-                GROUP BY 1, 2, 3, 4, 5 ORDER BY 4, 3, 2 LIMIT {MaxWaits}
-                """,
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT w.tenant, w.name, w.step_id, w.asked_at, w.scope, count(o.ticket) AS ahead
+            FROM coordination.coord_v1_locks w LEFT JOIN coordination.coord_v1_locks o ON o.tenant = w.tenant AND o.name = w.name AND o.scope = w.scope AND o.ticket < w.ticket
+            WHERE w.run_id = {run} AND w.granted_at IS NULL
+            GROUP BY 1, 2, 3, 4, 5 ORDER BY 4, 3, 2 LIMIT {MaxWaits}
+            """,
             row =>
                 (
-                    Wait: new LockWait(row.GetString(0), row.GetString(1), row.Text(2), sql.ReadTime(row, 3), null, row.GetInt64(5)),
-                    Scope: row.GetString(4)
+                    Wait: new LockWait(
+                        row.Text("tenant"),
+                        row.Text("name"),
+                        row.TextOrNull("step_id"),
+                        row.Time("asked_at"),
+                        null,
+                        row.Long("ahead")
+                    ),
+                    Scope: row.Text("scope")
                 ),
             cancellationToken
         );
@@ -98,11 +95,11 @@ internal sealed class LockReads(Reads reads)
         static bool IsBlocked(LockWait wait) => wait.Holder is not null || wait.Ahead > 0;
     }
 
-    private async Task<IReadOnlyList<LockView>> LocksAsync(Statement summaries, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<LockView>> LocksAsync(Sql summaries, CancellationToken cancellationToken)
     {
         var locks = await reads.QueryAsync(
             summaries,
-            row => new LockView(row.GetString(0), row.GetString(1), [], row.GetInt64(2), sql.Time(row, 3)),
+            row => new LockView(row.Text("tenant"), row.Text("name"), [], row.Long("waiters"), row.TimeOrNull("oldest_wait_at")),
             cancellationToken
         );
         var holders = await HoldersAsync([.. locks.Select(one => (one.Tenant, one.Name))], cancellationToken);
@@ -114,39 +111,33 @@ internal sealed class LockReads(Reads reads)
         CancellationToken cancellationToken
     )
     {
+        var (tenants, names) = (locks.Select(one => one.Tenant).Distinct(), locks.Select(one => one.Name).Distinct());
         var rows =
             locks.Length == 0
                 ? []
                 : await reads.QueryAsync(
-                    new Statement(
-                        $"""
-                        SELECT {Request}, tenant, name, path FROM (
-                          SELECT *, row_number() OVER (PARTITION BY tenant, name ORDER BY state = 'closed', state = 'inherited', length(path), granted_at) AS place
-                          FROM {view} WHERE granted_at IS NOT NULL AND {sql.AnyOf("tenant", "@tenants")} AND {sql.AnyOf(
-                            "name",
-                            "@names"
-                        )}) AS holders
-                        WHERE place <= {MaxHolders} ORDER BY place
-                        """,
-                        ("tenants", locks.Select(one => one.Tenant).Distinct().ToArray(), ColumnKind.Text),
-                        ("names", locks.Select(one => one.Name).Distinct().ToArray(), ColumnKind.Text)
-                    ),
-                    row => (Key: (row.GetString(9), row.GetString(10)), Holder: (Read(row), row.GetString(11))),
+                    $"""
+                    SELECT {Request}, tenant, name, path FROM (
+                      SELECT *, row_number() OVER (PARTITION BY tenant, name ORDER BY state = 'closed', state = 'inherited', length(path), granted_at) AS place
+                      FROM coordination.coord_v1_locks WHERE granted_at IS NOT NULL AND tenant {tenants:in} AND name {names:in}) AS holders
+                    WHERE place <= {MaxHolders} ORDER BY place
+                    """,
+                    row => (Key: (row.Text("tenant"), row.Text("name")), Holder: (Read(row), row.Text("path"))),
                     cancellationToken
                 );
         return rows.ToLookup(row => row.Key, row => row.Holder);
     }
 
-    private LockRequest Read(DbDataReader row) =>
+    private static LockRequest Read(Row row) =>
         new(
-            sql.ReadGuid(row, 0),
-            row.Text(1),
-            row.GetBoolean(2),
-            row.Text(3),
-            row.GetString(4),
-            row.GetBoolean(5),
-            sql.ReadTime(row, 6),
-            sql.Time(row, 7),
-            row.Text(8)
+            row.Id("run_id"),
+            row.TextOrNull("step_id"),
+            row.Bool("compensating"),
+            row.TextOrNull("agent_type"),
+            row.Text("state"),
+            row.Bool("nested"),
+            row.Time("since"),
+            row.TimeOrNull("closed_until"),
+            row.TextOrNull("released_by")
         );
 }

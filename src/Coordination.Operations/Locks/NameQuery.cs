@@ -16,30 +16,20 @@ internal sealed record NameQuery(IReadOnlyCollection<string>? Tenants, string? P
         : [tenant];
 
     /// <summary>Completes a query that has the columns <c>tenant</c> and <c>name</c>, with one row more than the page has.</summary>
-    public Statement Complete(SqlDialect sql, string query, string where, string grouping = "")
+    public Sql Complete(SqlDialect dialect, Sql query, Sql? condition = null, Sql? grouping = null)
     {
-        var (conditions, values) = (new List<string> { where }, new List<StatementParameter>());
-        if (Tenants is not null)
-        {
-            conditions.Add(sql.AnyOf("tenant", "@tenants"));
-            values.Add(("tenants", Tenants.ToArray(), ColumnKind.Text));
-        }
-        if (!string.IsNullOrEmpty(Prefix))
-        {
-            conditions.Add(
-                sql.IsEmbedded ? "name >= @prefix AND substr(name, 1, length(@prefix)) = @prefix" : "starts_with(name, @prefix)"
-            );
-            values.Add(("prefix", Prefix, ColumnKind.Text));
-        }
-        if (Cursor.Read(After, 2, last => (Tenant: Stored(last[0].GetString()), Name: Stored(last[1].GetString()))) is { } after)
-        {
-            conditions.Add("(tenant, name) > (@tenant, @name)");
-            values.AddRange(("tenant", after.Tenant, ColumnKind.Text), ("name", after.Name, ColumnKind.Text));
-        }
-        return new Statement(
-            $"{query} WHERE {string.Join(" AND ", conditions)} {grouping} ORDER BY tenant, name LIMIT {Size + 1}",
-            [.. values]
-        );
+        var hasPrefix = dialect.IsSqlite
+            ? (Sql)$"name >= {Prefix} AND substr(name, 1, length({Prefix})) = {Prefix}"
+            : (Sql)$"starts_with(name, {Prefix})";
+        var after = Cursor.Read(After, 2, last => (Tenant: Stored(last[0].GetString()), Name: Stored(last[1].GetString())));
+        var where = Conditions.Where([
+            condition,
+            Conditions.Tenants(Tenants),
+            Conditions.If(!string.IsNullOrEmpty(Prefix), hasPrefix),
+            Conditions.If(after is not null, $"(tenant, name) > ({after?.Tenant}, {after?.Name})"),
+        ]);
+        var (groups, limit) = (grouping ?? Sql.Empty, Sql.Raw($"{Size + 1}"));
+        return $"{query}{where} {groups} ORDER BY tenant, name LIMIT {limit}";
 
         static string Stored(string? text) =>
             text is null || text.Contains('\0', StringComparison.Ordinal) ? throw new FormatException() : text;

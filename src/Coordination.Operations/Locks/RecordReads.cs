@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
@@ -6,13 +5,15 @@ namespace Coordination.Operations;
 /// <summary>Reads shared records and their history.</summary>
 internal sealed class RecordReads(Reads reads)
 {
-    private const string Columns = "tenant, name, version, run_id, step_id, written_by, written_at";
-    private readonly SqlDialect sql = reads.Dialect;
-    private readonly string view = reads.Dialect.Table("coord_v1_records");
+    private static readonly Sql Columns = $"tenant, name, version, run_id, step_id, written_by, written_at";
 
     public async Task<RecordPage> PageAsync(NameQuery query, CancellationToken cancellationToken) =>
         Paged(
-            await reads.QueryAsync(query.Complete(sql, $"SELECT {Columns} FROM {view}", "replaced_at IS NULL"), Read, cancellationToken),
+            await reads.QueryAsync(
+                query.Complete(reads.Dialect, $"SELECT {Columns} FROM coordination.coord_v1_records", $"replaced_at IS NULL"),
+                Read,
+                cancellationToken
+            ),
             query.Size,
             last => Cursor.Write(last.Tenant, last.Name)
         );
@@ -32,20 +33,26 @@ internal sealed class RecordReads(Reads reads)
     public async Task<RecordContent> ContentAsync(string tenant, string name, long? version, CancellationToken cancellationToken) =>
         await reads.FindAsync(
             Versions($"{Columns}, value", tenant, name, version is null ? "<" : "=", version ?? long.MaxValue, limit: 1),
-            row => new RecordContent(Read(row), RecordText.Indented(row.GetString(7))),
+            row => new RecordContent(Read(row), RecordText.Indented(row.Text("value"))),
             cancellationToken
         ) ?? throw Missing(tenant, name, version);
 
-    private Statement Versions(string columns, string tenant, string name, string comparison, long version, int limit) =>
-        new(
-            $"SELECT {columns} FROM {view} WHERE tenant = @tenant AND name = @name AND version {comparison} @version ORDER BY version DESC LIMIT {limit}",
-            ("tenant", tenant, ColumnKind.Text),
-            ("name", name, ColumnKind.Text),
-            ("version", version, ColumnKind.Int64)
-        );
+    private static Sql Versions(Sql columns, string tenant, string name, string comparison, long version, int limit)
+    {
+        var (compared, rows) = (Sql.Raw(comparison), Sql.Raw($"{limit}"));
+        return $"SELECT {columns} FROM coordination.coord_v1_records WHERE tenant = {tenant} AND name = {name} AND version {compared} {version} ORDER BY version DESC LIMIT {rows}";
+    }
 
-    private RecordRow Read(DbDataReader row) =>
-        new(row.GetString(0), row.GetString(1), row.GetInt64(2), sql.Id(row, 3), row.Text(4), row.GetString(5), sql.ReadTime(row, 6));
+    private static RecordRow Read(Row row) =>
+        new(
+            row.Text("tenant"),
+            row.Text("name"),
+            row.Long("version"),
+            row.IdOrNull("run_id"),
+            row.TextOrNull("step_id"),
+            row.Text("written_by"),
+            row.Time("written_at")
+        );
 
     private static RecordPage Paged(IReadOnlyList<RecordRow> rows, int size, Func<RecordRow, string> cursor) =>
         new([.. rows.Take(size)], rows.Count > size ? cursor(rows[size - 1]) : null);

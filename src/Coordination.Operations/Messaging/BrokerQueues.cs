@@ -9,40 +9,40 @@ using RabbitMQ.Client.Exceptions;
 namespace Coordination.Monitor;
 
 /// <summary>
-/// What waits in the broker's queues, asked by one process-wide loop while somebody looks: a passive declaration of each queue, every five seconds, on a connection of
-/// its own, so that nothing it runs into touches those that work. Nobody waits for the broker: what is known is shown, or that it does not answer.
+/// Polls the depth of the broker's queues while the monitor has viewers: a passive declaration of each queue every five seconds. The one loop of the process has
+/// its own connection, so that its errors cannot affect message delivery. Callers get the last result, or a note that the broker does not respond.
 /// </summary>
 internal sealed partial class BrokerQueues(Reads reads, IServiceProvider services, TimeProvider time, ILogger<BrokerQueues> log)
     : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Unwatched = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan FirstLook = TimeSpan.FromMilliseconds(600);
-    private const int MostQueues = 200;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FirstPollWait = TimeSpan.FromMilliseconds(600);
+    private static readonly Sql MaxQueues = $"200";
     private static readonly State Unasked = new(null, "The broker has not answered yet.");
 
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stopping = new();
     private Task loop = Task.CompletedTask;
     private TaskCompletionSource asked = New();
-    private long lookedAt;
+    private long viewedAt;
     private volatile State state = Unasked;
 
-    /// <summary>What was last heard of the queues; empty when nothing is known, or nobody looks.</summary>
+    /// <summary>The last result; empty if there is none, or polling has stopped.</summary>
     public IReadOnlyList<QueueFlow> Known => state.Queues ?? [];
 
-    /// <summary>The queues, or why there are none; waits a moment at the first look only.</summary>
+    /// <summary>Returns the queues, or why there are none. Only the first call waits, briefly.</summary>
     public async Task<(IReadOnlyList<QueueFlow>? Queues, string? Note)> LookAsync(CancellationToken cancellationToken)
     {
         if (Settings() is not { } settings)
             return (null, "No broker is configured in this process, so there are no queue statistics.");
-        await Task.WhenAny(Watched(settings), Task.Delay(FirstLook, time, cancellationToken));
+        await Task.WhenAny(Watched(settings), Task.Delay(FirstPollWait, time, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
         return (state.Queues, state.Note);
     }
 
-    /// <summary>Somebody looks; waits for nothing.</summary>
+    /// <summary>Keeps the polling active, without waiting for a result.</summary>
     public void Watch()
     {
         if (Settings() is { } settings)
@@ -53,7 +53,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     {
         lock (gate)
         {
-            lookedAt = time.GetTimestamp();
+            viewedAt = time.GetTimestamp();
             if (loop.IsCompleted && !stopping.IsCancellationRequested)
             {
                 asked = New();
@@ -80,18 +80,18 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
         IConnection? connection = null;
         try
         {
-            while (!stop.IsCancellationRequested && time.GetElapsedTime(Volatile.Read(ref lookedAt)) < Unwatched)
+            while (!stop.IsCancellationRequested && time.GetElapsedTime(Volatile.Read(ref viewedAt)) < Unwatched)
             {
                 try
                 {
-                    using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                    patience.CancelAfter(Patience);
+                    using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+                    timeout.CancelAfter(RequestTimeout);
                     if (connection is not { IsOpen: true })
                     {
                         await CloseAsync(connection);
-                        connection = await ConnectAsync(settings, patience.Token);
+                        connection = await ConnectAsync(settings, timeout.Token);
                     }
-                    state = new(await AskAsync(connection, await NamesAsync(patience.Token), patience.Token), null);
+                    state = new(await AskAsync(connection, await NamesAsync(timeout.Token), timeout.Token), null);
                 }
                 catch (Exception error) when (error is not OutOfMemoryException)
                 {
@@ -118,10 +118,10 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
         var factory = settings.GetConnectionFactory();
         factory.ClientProperties[RabbitLink.Purpose] = "queues";
         await settings.Refresh(factory);
-        // A connection that is made again by itself would hold this process up while the broker is away.
+        // Automatic recovery would block this process while the broker is unavailable.
         factory.AutomaticRecoveryEnabled = false;
-        factory.RequestedConnectionTimeout = Patience;
-        factory.ContinuationTimeout = Patience;
+        factory.RequestedConnectionTimeout = RequestTimeout;
+        factory.ContinuationTimeout = RequestTimeout;
         const string Name = "coordination-monitor (queues)";
         return settings.EndpointResolver is { } nodes
             ? await factory.CreateConnectionAsync(nodes, Name, cancellationToken)
@@ -162,13 +162,12 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
         return queues;
     }
 
-    /// <summary>Queues of the backbone and of every agent type that was heard of, or that messages wait for.</summary>
+    /// <summary>Lists the host's queues, and those of all announced agent types.</summary>
     private async Task<IReadOnlyList<string>> NamesAsync(CancellationToken cancellationToken)
     {
-        var sql = reads.Dialect;
         var agents = await reads.QueryAsync(
-            new Statement($"SELECT DISTINCT agent_type FROM {sql.Table("coord_v1_agents")} ORDER BY agent_type LIMIT {MostQueues}"),
-            row => Wire.AgentEndpoint(row.GetString(0)),
+            $"SELECT DISTINCT agent_type FROM coordination.coord_v1_agents ORDER BY agent_type LIMIT {MaxQueues}",
+            row => Wire.AgentEndpoint(row.Text("agent_type")),
             cancellationToken
         );
         return [Wire.RunsEndpoint, Wire.BallotsEndpoint, Wire.RegistryEndpoint, .. agents];

@@ -2,21 +2,21 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>What the outbox says, without counting a large table: the rows that are due first are looked at, the rest is the database's estimate.</summary>
+/// <summary>Reads outbox statistics without counting a large table: it examines the rows that are due first, and uses the database's estimate for the rest.</summary>
 internal sealed class OutboxReads
 {
-    /// <summary>A message that is due for so long is late (as <c>health</c> has it).</summary>
+    /// <summary>A message that is overdue by this much is late, as in the <c>health</c> command.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(60);
 
     private const int Window = 10_000;
+    private static readonly Sql WindowLimit = Sql.Raw($"{Window}");
     private readonly Reads reads;
-    private readonly SqlDialect sql;
     private readonly GroupReads letters;
     private readonly Shared<OutboxReading> shared;
 
     public OutboxReads(Reads reads, GroupReads letters, TimeProvider time)
     {
-        (this.reads, sql, this.letters) = (reads, reads.Dialect, letters);
+        (this.reads, this.letters) = (reads, letters);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
 
@@ -24,36 +24,34 @@ internal sealed class OutboxReads
 
     private async Task<OutboxReading> ReadAsync(CancellationToken cancellationToken)
     {
-        var outbox = sql.Table("coord_v1_outbox");
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"""
-                WITH clock AS MATERIALIZED (SELECT {sql.Now} AS now, {sql.NowPlus($"{-LateAfter.TotalMilliseconds:0}")} AS late),
-                seen AS MATERIALIZED (
-                    SELECT id, endpoint, due_at, created_at, attempts, last_error, token IS NOT NULL AND due_at > (SELECT now FROM clock) AND handed_over_at IS NULL AS timer
-                    FROM {outbox} ORDER BY due_at, id LIMIT {Window})
-                SELECT endpoint, timer, count(*), count(*) FILTER (WHERE due_at < (SELECT late FROM clock)), min(due_at),
-                    count(*) FILTER (WHERE attempts > 0), max(id) FILTER (WHERE last_error IS NOT NULL), (SELECT now FROM clock), min(created_at)
-                FROM seen GROUP BY endpoint, timer
-                """
-            ),
+            $"""
+            WITH clock AS MATERIALIZED (SELECT {Sql.Now} AS now, {-LateAfter:fromNow} AS late),
+            seen AS MATERIALIZED (
+                SELECT id, endpoint, due_at, created_at, attempts, last_error, token IS NOT NULL AND due_at > (SELECT now FROM clock) AND handed_over_at IS NULL AS timer
+                FROM coordination.coord_v1_outbox ORDER BY due_at, id LIMIT {WindowLimit})
+            SELECT endpoint, timer, count(*) AS messages, count(*) FILTER (WHERE due_at < (SELECT late FROM clock)) AS overdue,
+              min(due_at) AS first_due_at, count(*) FILTER (WHERE attempts > 0) AS blocked, max(id) FILTER (WHERE last_error IS NOT NULL) AS failed_id,
+              (SELECT now FROM clock) AS read_at, min(created_at) AS first_created_at
+            FROM seen GROUP BY endpoint, timer
+            """,
             row => new Seen(
-                row.GetString(0),
-                row.GetBoolean(1),
-                (int)row.GetInt64(2),
-                (int)row.GetInt64(3),
-                sql.ReadTime(row, 4),
-                (int)row.GetInt64(5),
-                row.Long(6),
-                sql.ReadTime(row, 7),
-                sql.ReadTime(row, 8)
+                row.Text("endpoint"),
+                row.Bool("timer"),
+                (int)row.Long("messages"),
+                (int)row.Long("overdue"),
+                row.Time("first_due_at"),
+                (int)row.Long("blocked"),
+                row.LongOrNull("failed_id"),
+                row.Time("read_at"),
+                row.Time("first_created_at")
             ),
             cancellationToken
         );
         var messages = rows.Where(row => !row.Timer).ToList();
         var errors = await ErrorsAsync([.. messages.Select(row => row.Failed).OfType<long>()], cancellationToken);
         var parked = (await letters.GetAsync(cancellationToken)).Rows.GroupBy(group => group.Endpoint, StringComparer.Ordinal);
-        var (all, timers) = rows.Sum(row => row.Count) < Window ? (null, null) : await RoughAsync(cancellationToken);
+        var (all, timers) = rows.Sum(row => row.Count) < Window ? (null, null) : await EstimateAsync(cancellationToken);
         var (waiting, ahead) = (messages.Sum(row => (long)row.Count), rows.Where(row => row.Timer).Sum(row => (long)row.Count));
         return new OutboxReading(
             new OutboxFlow(
@@ -89,7 +87,7 @@ internal sealed class OutboxReads
                             endpoint,
                             seen.Count,
                             seen.Late,
-                            // Not when it is due: that lies ahead while a process has it in hand.
+                            // The due time would mislead: it is in the future while a process has claimed the message.
                             seen.Since,
                             parked.GetValueOrDefault(endpoint),
                             seen.Failed is { } failed ? errors.GetValueOrDefault(failed) : null
@@ -103,30 +101,28 @@ internal sealed class OutboxReads
             ? new Dictionary<long, string>()
             : (
                 await reads.QueryAsync(
-                    new Statement(
-                        $"SELECT id, last_error FROM {sql.Table("coord_v1_outbox")} WHERE {sql.AnyOf("id", "@ids")} AND last_error IS NOT NULL",
-                        new StatementParameter("ids", ids, ColumnKind.Int64)
-                    ),
-                    row => (Id: row.GetInt64(0), Error: row.GetString(1)),
+                    $"SELECT id, last_error FROM coordination.coord_v1_outbox WHERE id {ids:in} AND last_error IS NOT NULL",
+                    row => (Id: row.Long("id"), Error: row.Text("last_error")),
                     cancellationToken
                 )
             ).ToDictionary(error => error.Id, error => error.Error);
 
-    private async Task<(long? All, long? Timers)> RoughAsync(CancellationToken cancellationToken) =>
-        (
-            await reads.QueryAsync(
-                new Statement(
-                    $"SELECT {sql.RoughCount("outbox", null, null)}, {sql.RoughCount("outbox", "ix_outbox_token", "token IS NOT NULL")}"
-                ),
-                row => ((long?)row.GetInt64(0), (long?)row.GetInt64(1)),
-                cancellationToken
-            )
-        )[0];
+    private async Task<(long? All, long? Timers)> EstimateAsync(CancellationToken cancellationToken)
+    {
+        var all = Sql.Of(dialect => dialect.RoughCount("outbox", null, null));
+        var timers = Sql.Of(dialect => dialect.RoughCount("outbox", "ix_outbox_token", "token IS NOT NULL"));
+        var rows = await reads.QueryAsync(
+            $"SELECT {all} AS total, {timers} AS timers",
+            row => (row.Long("total"), row.Long("timers")),
+            cancellationToken
+        );
+        return rows[0];
+    }
 
     private async Task<DateTimeOffset?> NextTimerAsync(CancellationToken cancellationToken) =>
         await reads.QueryAsync(
-            new Statement($"SELECT due_at FROM {sql.Table("coord_v1_timers")} WHERE due_at > (SELECT {sql.Now}) ORDER BY due_at LIMIT 1"),
-            row => sql.ReadTime(row, 0),
+            $"SELECT due_at FROM coordination.coord_v1_timers WHERE due_at > (SELECT {Sql.Now}) ORDER BY due_at LIMIT 1",
+            row => row.Time("due_at"),
             cancellationToken
         )
             is [var next]

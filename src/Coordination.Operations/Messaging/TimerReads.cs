@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Globalization;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
@@ -6,26 +5,34 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Operations;
 
 /// <summary>
-/// Reads timers, the next first. They lie among messages in the outbox: those overdue among the first that are due, the others behind now, where there is hardly
-/// anything but timers. A run's are found by the handles they must have.
+/// Reads timers in the order of their due times. Timers share the outbox with messages: overdue ones are among the rows that are due first, and nearly all rows that
+/// are due in the future are timers. The timers of a run are found by their computed tokens.
 /// </summary>
 internal sealed class TimerReads(Reads reads)
 {
-    private const string Columns = "token, due_at, message_type, destination, kind, step_id, attempt, attempts, last_error, id, group_id";
+    private static readonly Sql Columns =
+        $"token, due_at, message_type, destination, kind, step_id, attempt, attempts, last_error, id, group_id";
 
-    private readonly SqlDialect sql = reads.Dialect;
+    // The outbox lacks three of these columns. They are read only for the rows of the page, not for all examined rows.
+    private static readonly Sql OutboxColumns = $"""
+        token, due_at, message_type, destination,
+        (SELECT t.kind FROM coordination.coord_v1_timers t WHERE t.token = listed.token) AS kind,
+        (SELECT t.step_id FROM coordination.coord_v1_timers t WHERE t.token = listed.token) AS step_id,
+        (SELECT t.attempt FROM coordination.coord_v1_timers t WHERE t.token = listed.token) AS attempt,
+        attempts, last_error, id, group_id
+        """;
 
     public async Task<TimerPage> PageAsync(Guid? run, string? after, int size, CancellationToken cancellationToken)
     {
         if (run is { } one)
         {
-            var query = new Statement($"SELECT {JoinedRuns.Sql(sql)}", ("run", one, ColumnKind.Uuid));
-            var resolved = await reads.QueryAsync(query, row => sql.ReadGuid(row, 0), cancellationToken);
+            var joined = JoinedRunSql.Of(reads.Dialect, one);
+            var resolved = await reads.QueryAsync($"SELECT {joined} AS run_id", row => row.Id("run_id"), cancellationToken);
             return new TimerPage(await OfRunAsync(resolved[0], cancellationToken), null);
         }
         var (part, at, id) = Cursor.Place(after);
-        var overdue = List(0, $"due_at <= (SELECT {sql.Now})", part == 0 ? at : "", id);
-        var ahead = List(1, $"due_at > (SELECT {sql.Now})", part == 1 ? at : "", id);
+        var overdue = List(0, $"due_at <= (SELECT {Sql.Now})", part == 0 ? at : "", id);
+        var ahead = List(1, $"due_at > (SELECT {Sql.Now})", part == 1 ? at : "", id);
         var (rows, next) = await Listing.PageAsync(
             reads,
             part == 0 ? overdue : null,
@@ -37,15 +44,12 @@ internal sealed class TimerReads(Reads reads)
         return new TimerPage(await NamedAsync(rows, cancellationToken), next);
     }
 
-    /// <summary>All of a run.</summary>
+    /// <summary>Lists all timers of a run.</summary>
     public async Task<IReadOnlyList<TimerRow>> OfRunAsync(Guid run, CancellationToken cancellationToken)
     {
         var steps = await reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, attempt FROM {sql.Table("coord_v1_steps")} WHERE run_id = @run",
-                new StatementParameter("run", run, ColumnKind.Uuid)
-            ),
-            row => (StepId: row.GetString(0), Attempt: row.GetInt32(1)),
+            $"SELECT step_id, attempt FROM coordination.coord_v1_steps WHERE run_id = {run}",
+            row => (StepId: row.Text("step_id"), Attempt: row.Int("attempt")),
             cancellationToken
         );
         RunTimer[] possible =
@@ -63,49 +67,32 @@ internal sealed class TimerReads(Reads reads)
                 ))
             ),
         ];
+        var tokens = possible.Select(timer => timer.Token(run));
         var found = await reads.QueryAsync(
-            new Statement(
-                $"SELECT {Columns} FROM {sql.Table("coord_v1_timers")} WHERE {sql.AnyOf("token", "@tokens")} ORDER BY due_at, id",
-                new StatementParameter("tokens", possible.Select(timer => timer.Token(run)).ToArray(), ColumnKind.Uuid)
-            ),
+            $"SELECT {Columns} FROM coordination.coord_v1_timers WHERE token {tokens:in} ORDER BY due_at, id",
             Read,
             cancellationToken
         );
         return await NamedAsync(found, cancellationToken);
     }
 
-    private Listing<Found> List(int part, string where, string at, string id) =>
-        new()
+    private static Listing<Found> List(int part, Sql where, string at, string id)
+    {
+        DateTimeOffset? dueAt = at == "" ? null : Cursor.Time(at);
+        var lastId = long.TryParse(id, CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
+        return new()
         {
-            Source = part == 0 ? sql.Table("coord_v1_outbox") : sql.Table("coord_v1_timers"),
-            Columns =
-                part == 0
-                    ? Columns.Replace(
-                        "kind, step_id, attempt,",
-                        $"{Said("kind")}, {Said("step_id")}, {Said("attempt")},",
-                        StringComparison.Ordinal
-                    )
-                    : Columns,
-            Order = "due_at, id",
-            Where = [where, .. at == "" ? (string[])[] : ["(due_at, id) > (@at, @id)"]],
-            Filters = part == 0 ? ["token IS NOT NULL", "handed_over_at IS NULL"] : [],
-            // With more messages due than are looked at, nothing fires on time anyway.
-            GoesOn = false,
-            Parameters =
-                at == ""
-                    ? []
-                    :
-                    [
-                        ("at", Cursor.Time(at), ColumnKind.Time),
-                        ("id", long.TryParse(id, CultureInfo.InvariantCulture, out var last) ? last : 0, ColumnKind.Int64),
-                    ],
+            Source = part == 0 ? (Sql)$"coordination.coord_v1_outbox" : (Sql)$"coordination.coord_v1_timers",
+            Columns = part == 0 ? OutboxColumns : Columns,
+            Order = $"due_at, id",
+            Where = [where, Conditions.If(dueAt is not null, $"(due_at, id) > ({dueAt}, {lastId})")],
+            Filters = [Conditions.If(part == 0, $"token IS NOT NULL AND handed_over_at IS NULL")],
+            // If more messages are due than a page examines, no timer fires on time anyway.
+            Continues = false,
             Read = Read,
             CursorOf = found => Cursor.Write(part, found.Row.DueAt, $"{found.Id}"),
         };
-
-    // What a timer says is read for the rows that are shown, not for all that are looked at.
-    private string Said(string column) =>
-        $"(SELECT t.{column} FROM {sql.Table("coord_v1_timers")} t WHERE t.token = listed.token) AS {column}";
+    }
 
     private async Task<IReadOnlyList<TimerRow>> NamedAsync(IReadOnlyList<Found> found, CancellationToken cancellationToken)
     {
@@ -115,23 +102,16 @@ internal sealed class TimerReads(Reads reads)
         found = await WithBallotChecksAsync(found, cancellationToken);
         var runs = (
             await reads.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT run_id, run_id, name FROM {sql.Table("coord_v1_runs")} WHERE {sql.AnyOf("run_id", "@groups")}
-                    UNION ALL
-                    SELECT b.ballot_id, b.run_id, r.name FROM {sql.Table("coord_v1_ballots")} b LEFT JOIN {sql.Table(
-                        "coord_v1_runs"
-                    )} r ON r.run_id = b.run_id
-                    WHERE {sql.AnyOf("b.ballot_id", "@groups")} AND b.run_id IS NOT NULL
-                    """,
-                    new StatementParameter("groups", groups, ColumnKind.Uuid)
-                ),
-                row => (Group: sql.ReadGuid(row, 0), Run: sql.ReadGuid(row, 1), Name: row.Text(2)),
+                $"""
+                SELECT run_id AS group_id, run_id, name FROM coordination.coord_v1_runs WHERE run_id {groups:in}
+                UNION ALL
+                SELECT b.ballot_id, b.run_id, r.name FROM coordination.coord_v1_ballots b LEFT JOIN coordination.coord_v1_runs r ON r.run_id = b.run_id
+                WHERE b.ballot_id {groups:in} AND b.run_id IS NOT NULL
+                """,
+                row => (Group: row.Id("group_id"), Run: row.Id("run_id"), Name: row.TextOrNull("name")),
                 cancellationToken
             )
-        )
-            .DistinctBy(run => run.Group)
-            .ToDictionary(run => run.Group);
+        ).DistinctBy(run => run.Group).ToDictionary(run => run.Group);
         return
         [
             .. found.Select(timer =>
@@ -151,13 +131,11 @@ internal sealed class TimerReads(Reads reads)
         Guid[] runs = [.. found.Where(timer => timer.AskingStep is not null).Select(timer => timer.Group).OfType<Guid>().Distinct()];
         if (runs.Length == 0)
             return found;
+        var ballotWait = Sql.Raw(StepWords.BallotWait);
         var voting = (
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, step_id FROM {sql.Table("coord_v1_steps")} WHERE {sql.AnyOf("run_id", "@runs")} AND status = '{StepWords.BallotWait}'",
-                    new StatementParameter("runs", runs, ColumnKind.Uuid)
-                ),
-                row => (sql.ReadGuid(row, 0), row.GetString(1)),
+                $"SELECT run_id, step_id FROM coordination.coord_v1_steps WHERE run_id {runs:in} AND status = '{ballotWait}'",
+                row => (row.Id("run_id"), row.Text("step_id")),
                 cancellationToken
             )
         ).ToHashSet();
@@ -174,25 +152,25 @@ internal sealed class TimerReads(Reads reads)
         ];
     }
 
-    private Found Read(DbDataReader row) =>
+    private static Found Read(Row row) =>
         new(
             new TimerRow(
-                sql.ReadGuid(row, 0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.GetString(3),
-                TimerWords.Of(row.GetString(2), row.Text(4), row.Text(5), row.Text(6)),
+                row.Id("token"),
+                row.Time("due_at"),
+                row.Text("message_type"),
+                row.Text("destination"),
+                TimerWords.Of(row.Text("message_type"), row.TextOrNull("kind"), row.TextOrNull("step_id"), row.TextOrNull("attempt")),
                 null,
                 null,
-                row.GetInt32(7),
-                row.Text(8)
+                row.Int("attempts"),
+                row.TextOrNull("last_error")
             )
             {
-                Kind = TimerWords.KindOf(row.GetString(2), row.Text(4)),
+                Kind = TimerWords.KindOf(row.Text("message_type"), row.TextOrNull("kind")),
             },
-            row.GetInt64(9),
-            sql.Id(row, 10),
-            row.Text(4) is { } kind && RunTimer.Parse(kind) == RunTimerKind.Question ? row.Text(5) : null
+            row.Long("id"),
+            row.IdOrNull("group_id"),
+            row.TextOrNull("kind") is { } kind && RunTimer.Parse(kind) == RunTimerKind.Question ? row.TextOrNull("step_id") : null
         );
 
     private sealed record Found(TimerRow Row, long Id, Guid? Group, string? AskingStep);

@@ -3,13 +3,13 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads what waits for a person's word, of every kind, once for all viewers of a second.</summary>
+/// <summary>Reads everything that waits for a person's decision. All viewers share a result for one second.</summary>
 internal sealed class DecisionReads
 {
-    private const int MostOfOneKind = 500;
-    private const int MostShown = 200;
+    private const int MaxOfOneKind = 500;
+    private static readonly Sql QuestionLimit = Sql.Raw($"{MaxOfOneKind}");
+    private const int MaxShown = 200;
     private readonly Reads reads;
-    private readonly SqlDialect sql;
     private readonly BallotReads ballots;
     private readonly EffectReads effects;
     private readonly SpendReads spend;
@@ -18,11 +18,11 @@ internal sealed class DecisionReads
 
     public DecisionReads(Reads reads, BallotReads ballots, EffectReads effects, SpendReads spend, TimeProvider time)
     {
-        (this.reads, sql, this.ballots, this.effects, this.spend, this.time) = (reads, reads.Dialect, ballots, effects, spend, time);
+        (this.reads, this.ballots, this.effects, this.spend, this.time) = (reads, ballots, effects, spend, time);
         shared = new(time, TimeSpan.FromSeconds(1), cancellationToken => ReadAsync(null, cancellationToken));
     }
 
-    /// <param name="tenants">Whose; null: everybody's.</param>
+    /// <param name="tenants">The tenants to include, or null for all.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public Task<OpenDecisions> GetAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken) =>
         tenants is null ? shared.GetAsync(cancellationToken) : ReadAsync(tenants, cancellationToken);
@@ -36,16 +36,16 @@ internal sealed class DecisionReads
             [
                 .. await QuestionsAsync(tenants, cancellationToken),
                 .. alerts.Where(alert => alert.Hold is not null).Select(alert => Of(alert)),
-                .. (await effects.PageAsync("indoubt", null, null, null, MostOfOneKind, cancellationToken, tenants))
+                .. (await effects.PageAsync("indoubt", null, null, null, MaxOfOneKind, cancellationToken, tenants))
                     .Rows.Where(effect => effect.QuestionId is not null)
                     .Select(effect => Of(effect)),
-                .. (await ballots.PageAsync("people", null, null, MostOfOneKind, cancellationToken, tenants)).Rows.Select(ballot =>
+                .. (await ballots.PageAsync("people", null, null, MaxOfOneKind, cancellationToken, tenants)).Rows.Select(ballot =>
                     Of(ballot, now)
                 ),
             ],
             now
         );
-        var shown = all.Take(MostShown).ToList();
+        var shown = all.Take(MaxShown).ToList();
         var runs = await RunsAsync([.. shown.Select(one => one.RunId).OfType<Guid>().Distinct()], cancellationToken);
         return new OpenDecisions(
             [
@@ -63,44 +63,43 @@ internal sealed class DecisionReads
         );
     }
 
-    private Task<IReadOnlyList<OpenDecision>> QuestionsAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken) =>
-        reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.run_id, r.name, s.step_id, s.agent_type, s.question_id, s.wait_ends_at, r.updated_at, {StepQuestion.Body(sql)}, s.attempt
-                FROM (SELECT run_id, name, updated_at FROM {sql.Table(
-                    "monitor_run"
-                )} WHERE questions > 0{(tenants is null ? "" : " AND " + sql.AnyOf("tenant", "@tenants"))} ORDER BY run_id LIMIT {MostOfOneKind}) r
-                JOIN {sql.Table("coord_v1_steps")} s ON s.run_id = r.run_id
-                WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE @effect
-                """,
-                ("effect", InputRequired.EffectQuestion + "%", ColumnKind.Text),
-                ("tenants", tenants?.ToArray(), ColumnKind.Text)
-            ),
+    private Task<IReadOnlyList<OpenDecision>> QuestionsAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken)
+    {
+        var where = Conditions.Where([$"questions > 0", Conditions.Tenants(tenants)]);
+        const string AboutEffect = InputRequired.EffectQuestion + "%";
+        return reads.QueryAsync(
+            $"""
+            SELECT s.run_id, r.name, s.step_id, s.agent_type, s.question_id, s.wait_ends_at, r.updated_at, {StepQuestion.Body} AS question, s.attempt
+            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run{where} ORDER BY run_id LIMIT {QuestionLimit}) r
+            JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
+            WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE {AboutEffect}
+            """,
             row =>
             {
                 var (run, name, step, id, since) = (
-                    sql.ReadGuid(row, 0),
-                    row.GetString(1),
-                    row.GetString(2),
-                    row.GetString(4),
-                    sql.ReadTime(row, 6)
+                    row.Id("run_id"),
+                    row.Text("name"),
+                    row.Text("step_id"),
+                    row.Text("question_id"),
+                    row.Time("updated_at")
                 );
-                var question = row.Json(7) is { } body ? Questions.View(body, since) : new QuestionView("", null, since);
+                var question = row.JsonOrNull("question") is { } body ? Questions.View(body, since) : new QuestionView("", null, since);
                 // A step may ask under the same id again. One question can also stay open through several attempts.
                 var attempt =
-                    row.Json(7) is { } asked && asked.TryGetProperty("attempt", out var first) ? first.GetInt32() : row.GetInt32(8);
+                    row.JsonOrNull("question") is { } asked && asked.TryGetProperty("attempt", out var first)
+                        ? first.GetInt32()
+                        : row.Int("attempt");
                 return new OpenDecision(
                     $"question:{run}:{step}:{id}:{attempt}",
                     DecisionRules.Question,
                     DecisionRules.AlikeOf(name, step, question),
                     since,
-                    sql.Time(row, 5),
+                    row.TimeOrNull("wait_ends_at"),
                     run,
                     name,
                     null,
                     step,
-                    row.GetString(3),
+                    row.Text("agent_type"),
                     id,
                     question,
                     null,
@@ -109,6 +108,7 @@ internal sealed class DecisionReads
             },
             cancellationToken
         );
+    }
 
     private async Task<IReadOnlyDictionary<Guid, (string Name, string? About)>> RunsAsync(
         Guid[] ids,
@@ -118,11 +118,8 @@ internal sealed class DecisionReads
             ? new Dictionary<Guid, (string, string?)>()
             : (
                 await reads.QueryAsync(
-                    new Statement(
-                        $"SELECT run_id, name, business_scope FROM {sql.Table("coord_v1_runs")} WHERE {sql.AnyOf("run_id", "@runs")}",
-                        new StatementParameter("runs", ids, ColumnKind.Uuid)
-                    ),
-                    row => (Id: sql.ReadGuid(row, 0), Name: row.GetString(1), About: row.Text(2)),
+                    $"SELECT run_id, name, business_scope FROM coordination.coord_v1_runs WHERE run_id {ids:in}",
+                    row => (Id: row.Id("run_id"), Name: row.Text("name"), About: row.TextOrNull("business_scope")),
                     cancellationToken
                 )
             )

@@ -2,17 +2,17 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads the situation, once for all viewers of two seconds.</summary>
+/// <summary>Reads the overview. All viewers share a result for two seconds.</summary>
 internal sealed class OverviewReads
 {
-    private const int MostBallots = 1_000;
-    private const int MostEffects = 10_000;
+    private const int MaxBallots = 1_000;
+    private static readonly Sql MaxEffects = $"10000";
     private const int Waits = 10;
-    private const int MostVersions = 50;
-    private const int MostRefused = 500;
+    private static readonly Sql MaxVersions = $"50";
+    private static readonly Sql MaxRefused = $"500";
+    private static readonly Sql Needs = Sql.Raw(StepNeeds.Words);
 
     private readonly Reads reads;
-    private readonly SqlDialect sql;
     private readonly RunFigures runs;
     private readonly TypicalReads typical;
     private readonly BallotReads ballots;
@@ -46,7 +46,6 @@ internal sealed class OverviewReads
     {
         (
             this.reads,
-            sql,
             this.runs,
             this.typical,
             this.ballots,
@@ -59,7 +58,7 @@ internal sealed class OverviewReads
             this.backends,
             this.locks,
             this.time
-        ) = (reads, reads.Dialect, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, time);
+        ) = (reads, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
@@ -102,7 +101,7 @@ internal sealed class OverviewReads
         var now = new Situation
         {
             At = at,
-            Ballots = (await ballots.PageAsync("people", null, null, MostBallots, cancellationToken)).Rows,
+            Ballots = (await ballots.PageAsync("people", null, null, MaxBallots, cancellationToken)).Rows,
             Questions = await runs.QuestionsAsync(cancellationToken),
             Doubts = await DoubtsAsync(cancellationToken),
             Stuck = await runs.StuckAsync(cancellationToken),
@@ -124,25 +123,26 @@ internal sealed class OverviewReads
 
     private Task<IReadOnlyList<VersionWait>> VersionsAsync(CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT c.agent_type, c.needs_contract, {StepNeeds.Words}, count(*), min(c.created_at) FROM {sql.Table("coord_v1_claims")} c
-                WHERE c.state = 'open' AND c.owner IS NULL AND (c.needs_contract IS NOT NULL OR c.needs_definition IS NOT NULL)
-                GROUP BY 1, 2, 3 ORDER BY 5 LIMIT {MostVersions}
-                """
+            $"""
+            SELECT c.agent_type, c.needs_contract, {Needs} AS needs, count(*) AS steps, min(c.created_at) AS since FROM coordination.coord_v1_claims c
+            WHERE c.state = 'open' AND c.owner IS NULL AND (c.needs_contract IS NOT NULL OR c.needs_definition IS NOT NULL)
+            GROUP BY 1, 2, 3 ORDER BY 5 LIMIT {MaxVersions}
+            """,
+            row => new VersionWait(
+                row.Text("agent_type"),
+                row.TextOrNull("needs_contract"),
+                row.Text("needs"),
+                (int)row.Long("steps"),
+                row.Time("since")
             ),
-            row => new VersionWait(row.GetString(0), row.Text(1), row.GetString(2), (int)row.GetInt64(3), sql.ReadTime(row, 4)),
             cancellationToken
         );
 
     private async Task<IReadOnlyList<UnknownAgent>> UnknownAsync(DateTimeOffset since, CancellationToken cancellationToken) =>
         RefusedPlans.Unknown(
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT at, problems FROM {sql.Table("coord_v1_rejections")} WHERE at > @since ORDER BY at DESC LIMIT {MostRefused}",
-                    ("since", since, ColumnKind.Time)
-                ),
-                row => (sql.ReadTime(row, 0), row.GetString(1)),
+                $"SELECT at, problems FROM coordination.coord_v1_rejections WHERE at > {since} ORDER BY at DESC LIMIT {MaxRefused}",
+                row => (row.Time("at"), row.Text("problems")),
                 cancellationToken
             )
         );
@@ -150,13 +150,11 @@ internal sealed class OverviewReads
     private async Task<(int Count, DateTimeOffset? Since)> DoubtsAsync(CancellationToken cancellationToken) =>
         (
             await reads.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT count(*), min(changed_at) FROM (SELECT changed_at FROM {sql.Table("coord_v1_effects")} WHERE status = 'indoubt'
-                        ORDER BY changed_at LIMIT {MostEffects}) AS doubted
-                    """
-                ),
-                row => ((int)row.GetInt64(0), sql.Time(row, 1)),
+                $"""
+                SELECT count(*) AS effects, min(changed_at) AS since FROM (SELECT changed_at FROM coordination.coord_v1_effects WHERE status = 'indoubt'
+                    ORDER BY changed_at LIMIT {MaxEffects}) AS doubted
+                """,
+                row => ((int)row.Long("effects"), row.TimeOrNull("since")),
                 cancellationToken
             )
         )[0];

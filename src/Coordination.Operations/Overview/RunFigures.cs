@@ -2,32 +2,30 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>What the overview says of runs, from the projected list of runs (<c>monitor_run</c>, <c>monitor_count</c>).</summary>
+/// <summary>Reads the overview's run statistics from the run list's projection (<c>monitor_run</c>, <c>monitor_count</c>).</summary>
 internal sealed class RunFigures(Reads reads)
 {
     public const int Most = 1_000;
-    private const int MostCounted = 100_000;
+    private const string AboutEffect = Contracts.V1.InputRequired.EffectQuestion + "%";
+    private static readonly Sql Limit = Sql.Raw($"{Most}");
+    private static readonly Sql MaxCounted = $"100000";
     private static readonly TimeSpan RateOver = TimeSpan.FromMinutes(5);
-
-    private readonly SqlDialect sql = reads.Dialect;
 
     public async Task<IReadOnlyDictionary<string, long>> CountsAsync(CancellationToken cancellationToken) =>
         (
             await reads.QueryAsync(
-                new Statement($"SELECT status, runs FROM {sql.Table("monitor_count")} ORDER BY status"),
-                row => (Status: row.GetString(0), Runs: row.GetInt64(1)),
+                $"SELECT status, runs FROM coordination.monitor_count ORDER BY status",
+                row => (Status: row.Text("status"), Runs: row.Long("runs")),
                 cancellationToken
             )
         ).ToDictionary(count => count.Status, count => count.Runs, StringComparer.Ordinal);
 
-    /// <summary>Runs that do not move, up to <see cref="Most"/>, and since when the first of them.</summary>
+    /// <summary>Counts stuck runs, up to <see cref="Most"/>, and returns the earliest time at which one of them last changed.</summary>
     public async Task<(int Count, DateTimeOffset? Since, Guid? Only, string? Why)> StuckAsync(CancellationToken cancellationToken)
     {
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT run_id, updated_at, stuck FROM {sql.Table("monitor_run")} WHERE stuck IS NOT NULL ORDER BY accepted_at, run_id LIMIT {Most}"
-            ),
-            row => (Run: sql.ReadGuid(row, 0), At: sql.ReadTime(row, 1), Why: row.GetString(2)),
+            $"SELECT run_id, updated_at, stuck FROM coordination.monitor_run WHERE stuck IS NOT NULL ORDER BY accepted_at, run_id LIMIT {Limit}",
+            row => (Run: row.Id("run_id"), At: row.Time("updated_at"), Why: row.Text("stuck")),
             cancellationToken
         );
         return rows.Count == 0
@@ -35,60 +33,51 @@ internal sealed class RunFigures(Reads reads)
             : (rows.Count, rows.Min(row => row.At), rows is [var only] ? only.Run : null, rows[0].Why);
     }
 
-    /// <summary>Questions agents have asked people, but for those about effects; of the first 200 runs that have any.</summary>
+    /// <summary>Lists the open questions of the first 200 runs that have any, except those about effects.</summary>
     public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(CancellationToken cancellationToken) =>
         await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.run_id, r.name, s.step_id, s.agent_type, s.waiting_on, s.wait_ends_at, r.updated_at
-                FROM (SELECT run_id, name, updated_at FROM {sql.Table("monitor_run")} WHERE questions > 0 ORDER BY run_id LIMIT 200) r
-                JOIN {sql.Table("coord_v1_steps")} s ON s.run_id = r.run_id
-                WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE @effect
-                """,
-                new StatementParameter("effect", Contracts.V1.InputRequired.EffectQuestion + "%", ColumnKind.Text)
-            ),
+            $"""
+            SELECT s.run_id, r.name, s.step_id, s.agent_type, s.waiting_on, s.wait_ends_at, r.updated_at
+            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run WHERE questions > 0 ORDER BY run_id LIMIT 200) r
+            JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
+            WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE {AboutEffect}
+            """,
             row => new OpenQuestion(
-                sql.ReadGuid(row, 0),
-                row.GetString(1),
-                row.GetString(2),
-                row.GetString(3),
-                row.Text(4),
-                sql.Time(row, 5),
-                sql.ReadTime(row, 6)
+                row.Id("run_id"),
+                row.Text("name"),
+                row.Text("step_id"),
+                row.Text("agent_type"),
+                row.TextOrNull("waiting_on"),
+                row.TimeOrNull("wait_ends_at"),
+                row.Time("updated_at")
             ),
             cancellationToken
         );
 
-    /// <summary>Runs that failed or expired since then.</summary>
+    /// <summary>Counts the runs that failed or expired since a time.</summary>
     public async Task<(int Count, DateTimeOffset? First)> FailedAsync(DateTimeOffset since, CancellationToken cancellationToken) =>
         (
             await reads.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT count(*), min(ended_at) FROM (SELECT ended_at FROM {sql.Table("monitor_run")}
-                        WHERE ended_at > @since AND status IN ('failed', 'expired') LIMIT {MostCounted}) AS failed
-                    """,
-                    new StatementParameter("since", since, ColumnKind.Time)
-                ),
-                row => ((int)row.GetInt64(0), sql.Time(row, 1)),
+                $"""
+                SELECT count(*) AS runs, min(ended_at) AS first_at FROM (SELECT ended_at FROM coordination.monitor_run
+                    WHERE ended_at > {since} AND status IN ('failed', 'expired') LIMIT {MaxCounted}) AS failed
+                """,
+                row => ((int)row.Long("runs"), row.TimeOrNull("first_at")),
                 cancellationToken
             )
         )[0];
 
     public async Task<RunRates> RatesAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var runs = sql.Table("monitor_run");
+        var since = now - RateOver;
         var (started, ended, failed) = (
             await reads.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT (SELECT count(*) FROM (SELECT 1 AS one FROM {runs} WHERE accepted_at > @since LIMIT {MostCounted}) AS started),
-                        count(*), count(*) FILTER (WHERE status IN ('failed', 'expired'))
-                    FROM (SELECT status FROM {runs} WHERE ended_at > @since LIMIT {MostCounted}) AS ended
-                    """,
-                    new StatementParameter("since", now - RateOver, ColumnKind.Time)
-                ),
-                row => (row.GetInt64(0), row.GetInt64(1), row.GetInt64(2)),
+                $"""
+                SELECT (SELECT count(*) FROM (SELECT 1 AS one FROM coordination.monitor_run WHERE accepted_at > {since} LIMIT {MaxCounted}) AS started) AS started_runs,
+                    count(*) AS ended_runs, count(*) FILTER (WHERE status IN ('failed', 'expired')) AS failed_runs
+                FROM (SELECT status FROM coordination.monitor_run WHERE ended_at > {since} LIMIT {MaxCounted}) AS ended
+                """,
+                row => (row.Long("started_runs"), row.Long("ended_runs"), row.Long("failed_runs")),
                 cancellationToken
             )
         )[0];
@@ -96,23 +85,21 @@ internal sealed class RunFigures(Reads reads)
         return new RunRates(started / minutes, ended / minutes, failed / minutes, (int)minutes);
     }
 
-    /// <summary>What has waited longest, of the <see cref="Most"/> runs that have not changed for the longest time: runs of one name at one step are one row.</summary>
+    /// <summary>Lists the longest waits among the <see cref="Most"/> runs that have been unchanged longest, grouped by run name and step.</summary>
     public async Task<IReadOnlyList<WaitRow>> WaitsAsync(int count, CancellationToken cancellationToken)
     {
         var quiet = await reads.QueryAsync(
-            new Statement(
-                $"SELECT run_id, name, current_step, wait_kind, waits_for, updated_at, wait_ends_at FROM {sql.Table("monitor_run")} "
-                    + $"WHERE ended_at IS NULL ORDER BY updated_at LIMIT {Most}"
-            ),
+            $"SELECT run_id, name, current_step, wait_kind, waits_for, updated_at, wait_ends_at FROM coordination.monitor_run "
+                + $"WHERE ended_at IS NULL ORDER BY updated_at LIMIT {Limit}",
             row => new WaitRow(
-                sql.ReadGuid(row, 0),
-                row.GetString(1),
-                row.Text(2) ?? "",
+                row.Id("run_id"),
+                row.Text("name"),
+                row.TextOrNull("current_step") ?? "",
                 "",
-                row.Text(3) ?? "",
-                row.Text(4) ?? "",
-                sql.ReadTime(row, 5),
-                sql.Time(row, 6),
+                row.TextOrNull("wait_kind") ?? "",
+                row.TextOrNull("waits_for") ?? "",
+                row.Time("updated_at"),
+                row.TimeOrNull("wait_ends_at"),
                 1
             ),
             cancellationToken
@@ -146,11 +133,9 @@ internal sealed class RunFigures(Reads reads)
             ? new Dictionary<(Guid, string), (string, DateTimeOffset?)>()
             : (
                 await reads.QueryAsync(
-                    new Statement(
-                        $"SELECT run_id, step_id, agent_type, started_at FROM {sql.Table("coord_v1_steps")} WHERE {sql.AnyOf("run_id", "@runs")}",
-                        new StatementParameter("runs", runs, ColumnKind.Uuid)
-                    ),
-                    row => (Run: sql.ReadGuid(row, 0), Step: row.GetString(1), Agent: row.GetString(2), At: sql.Time(row, 3)),
+                    $"SELECT run_id, step_id, agent_type, started_at FROM coordination.coord_v1_steps WHERE run_id {runs:in}",
+                    row =>
+                        (Run: row.Id("run_id"), Step: row.Text("step_id"), Agent: row.Text("agent_type"), At: row.TimeOrNull("started_at")),
                     cancellationToken
                 )
             ).ToDictionary(step => (step.Run, step.Step), step => (step.Agent, step.At));

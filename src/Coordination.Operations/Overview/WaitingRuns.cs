@@ -43,8 +43,8 @@ internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name,
         foreach (var type in agents.Where(type => type.Waiting > 0 && type.IsAway).OrderByDescending(type => type.Waiting).Take(MaxTypes))
         {
             var runs = await queries.QueryAsync(
-                Candidates(queries.Dialect, type.AgentType),
-                row => (Name: row.GetString(0), Requester: row.GetString(1), Waits: row.GetBoolean(2)),
+                Candidates(type.AgentType),
+                row => (Name: row.Text("name"), Requester: row.Text("requester"), Waits: row.Bool("waits")),
                 cancellationToken
             );
             var groups = runs.Where(run => run.Waits)
@@ -57,22 +57,22 @@ internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name,
     }
 
     // The run list knows the agent types of a run's steps, but not those of its compensations.
-    private static Statement Candidates(SqlDialect sql, string agentType) =>
-        new(
-            $"""
+    private static Sql Candidates(string agentType)
+    {
+        var (dispatched, compensating) = (Sql.Raw(StepWords.Dispatched), Sql.Raw(StepWords.Compensating));
+        var (worker, undo, limit) = (Sql.Raw(WaitKinds.Worker), Sql.Raw(WaitKinds.Undo), Sql.Raw($"{MaxRuns}"));
+        var (position, quoted) = (Sql.Of(dialect => dialect.IsSqlite ? "instr" : "strpos"), $"\"{agentType}\"");
+        return $"""
             SELECT m.name, m.requester, EXISTS (
-              SELECT 1 FROM {sql.Table("coord_v1_steps")} s WHERE s.run_id = m.run_id AND (
-                (s.status = '{StepWords.Dispatched}' AND s.agent_type = @type) OR (s.status = '{StepWords.Compensating}' AND EXISTS (
-                  SELECT 1 FROM {sql.Table(
-                "coord_v1_plan_steps"
-            )} p WHERE p.run_id = m.run_id AND p.step_id = s.step_id AND p.undone_by = @type))))
-            FROM (SELECT run_id, name, requester FROM {sql.Table("monitor_run")}
-              WHERE ended_at IS NULL AND ({sql.Contains("agents", "@quoted")} OR wait_kind = '{WaitKinds.Undo}')
-              ORDER BY CASE WHEN wait_kind IN ('{WaitKinds.Worker}', '{WaitKinds.Undo}') THEN 0 ELSE 1 END, updated_at LIMIT {MaxRuns}) m
-            """,
-            ("type", agentType, ColumnKind.Text),
-            ("quoted", $"\"{agentType}\"", ColumnKind.Text)
-        );
+              SELECT 1 FROM coordination.coord_v1_steps s WHERE s.run_id = m.run_id AND (
+                (s.status = '{dispatched}' AND s.agent_type = {agentType}) OR (s.status = '{compensating}' AND EXISTS (
+                  SELECT 1 FROM coordination.coord_v1_plan_steps p
+                  WHERE p.run_id = m.run_id AND p.step_id = s.step_id AND p.undone_by = {agentType})))) AS waits
+            FROM (SELECT run_id, name, requester FROM coordination.monitor_run
+              WHERE ended_at IS NULL AND ({position}(agents, {quoted}) > 0 OR wait_kind = '{undo}')
+              ORDER BY CASE WHEN wait_kind IN ('{worker}', '{undo}') THEN 0 ELSE 1 END, updated_at LIMIT {limit}) m
+            """;
+    }
 
     private static string Runs(int count) => count == 1 ? "1 run" : string.Create(CultureInfo.InvariantCulture, $"{count} runs");
 }

@@ -1,72 +1,60 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
 /// <summary>
-/// One page of a list that is read along an index and never further than <see cref="Window"/> rows: where a filter has no index, a page may have fewer rows than
-/// asked for, or none, and say that it goes on.
+/// Reads one page of a list along an index, and examines at most <see cref="Window"/> rows. If a filter has no index, a page may have fewer rows than requested,
+/// or none, and still have a next page.
 /// </summary>
 internal sealed record Listing<T>
 {
-    /// <summary>Rows looked at for a page when a filter has no index.</summary>
+    /// <summary>The maximum number of rows that one page examines when a filter has no index.</summary>
     public const int Window = 10_000;
 
-    public required string Source { get; init; }
-    public required string Columns { get; init; }
+    public required Sql Source { get; init; }
+    public required Sql Columns { get; init; }
 
-    /// <summary>Columns of an index, with their directions.</summary>
-    public required string Order { get; init; }
+    /// <summary>The columns of an index, with their directions.</summary>
+    public required Sql Order { get; init; }
 
-    /// <summary>Conditions an index answers, where the page begins among them.</summary>
-    public IReadOnlyList<string> Where { get; init; } = [];
+    /// <summary>Conditions that an index supports, including the start of the page. Nulls are ignored.</summary>
+    public IReadOnlyList<Sql?> Where { get; init; } = [];
 
-    /// <summary>Conditions no index answers.</summary>
-    public IReadOnlyList<string> Filters { get; init; } = [];
+    /// <summary>Conditions that no index supports. Nulls are ignored.</summary>
+    public IReadOnlyList<Sql?> Filters { get; init; } = [];
 
-    /// <summary>Whether a page says that it goes on behind the rows that were looked at.</summary>
-    public bool GoesOn { get; init; } = true;
-    public IReadOnlyList<StatementParameter> Parameters { get; init; } = [];
-    public required Func<DbDataReader, T> Read { get; init; }
+    /// <summary>Whether the list continues after the examined rows.</summary>
+    public bool Continues { get; init; } = true;
+    public required Func<Row, T> Read { get; init; }
 
-    /// <summary>Where a page that ends with this row goes on.</summary>
+    /// <summary>Returns the cursor of the page that follows this row.</summary>
     public required Func<T, string> CursorOf { get; init; }
 
     public async Task<(IReadOnlyList<T> Rows, string? Next)> PageAsync(Reads reads, int size, CancellationToken cancellationToken)
     {
-        var rows = await reads.QueryAsync(new Statement(Text(size + 1), [.. Parameters]), Read, cancellationToken);
+        var (limit, window, lastOfWindow) = (Sql.Raw($"{size + 1}"), Sql.Raw($"{Window}"), Sql.Raw($"{Window - 1}"));
+        var (where, filters) = (Conditions.Where(Where), Conditions.Where(Filters));
+        var isFiltered = Filters.Any(filter => filter is not null);
+        Sql indexed = $"{Source} AS listed{where} ORDER BY {Order}";
+        var source = isFiltered ? (Sql)$"(SELECT * FROM {indexed} LIMIT {window}) AS listed{filters} ORDER BY {Order}" : indexed;
+        var rows = await reads.QueryAsync($"SELECT {Columns} FROM {source} LIMIT {limit}", Read, cancellationToken);
         if (rows.Count > size)
             return ([.. rows.Take(size)], CursorOf(rows[size - 1]));
-        if (Filters.Count == 0 || !GoesOn)
+        if (!isFiltered || !Continues)
             return (rows, null);
-        var last = await reads.QueryAsync(
-            new Statement($"{Indexed} ORDER BY {Order} LIMIT 1 OFFSET {Window - 1}", [.. Parameters]),
-            Read,
-            cancellationToken
-        );
+        var last = await reads.QueryAsync($"SELECT {Columns} FROM {indexed} LIMIT 1 OFFSET {lastOfWindow}", Read, cancellationToken);
         return (rows, last is [var end] ? CursorOf(end) : null);
     }
-
-    private string Indexed => $"SELECT {Columns} FROM {Source} AS listed{All(Where)}";
-
-    private string Text(int limit) =>
-        Filters.Count == 0
-            ? $"{Indexed} ORDER BY {Order} LIMIT {limit}"
-            : $"SELECT {Columns} FROM (SELECT * FROM {Source} AS listed{All(Where)} ORDER BY {Order} LIMIT {Window}) AS listed{All(Filters)} "
-                + $"ORDER BY {Order} LIMIT {limit}";
-
-    private static string All(IReadOnlyList<string> conditions) =>
-        conditions.Count == 0 ? "" : $" WHERE {string.Join(" AND ", conditions)}";
 }
 
-/// <summary>Two lists shown as one: what is urgent, then the rest.</summary>
+/// <summary>Pages through two lists as one: the urgent rows, then the rest.</summary>
 internal static class Listing
 {
     /// <param name="reads">Where to read.</param>
-    /// <param name="urgent">Null when the page begins behind it.</param>
-    /// <param name="rest">From its beginning, or from where the page begins.</param>
-    /// <param name="restBegins">The cursor of the rest's beginning.</param>
-    /// <param name="size">Rows of the page.</param>
+    /// <param name="urgent">Null if the page begins after the urgent rows.</param>
+    /// <param name="rest">The other rows, from their start or from the page's cursor.</param>
+    /// <param name="restBegins">The cursor of the first of the other rows.</param>
+    /// <param name="size">The number of rows of the page.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public static async Task<(IReadOnlyList<T> Rows, string? Next)> PageAsync<T>(
         Reads reads,

@@ -1,10 +1,12 @@
+using Coordination.Persistence;
+
 namespace Coordination.Operations;
 
-/// <summary>Words in columns, looked for without their case.</summary>
+/// <summary>Case-insensitive text search in columns.</summary>
 internal static class Search
 {
-    /// <summary>A pattern for <see cref="In"/>; null when there is nothing to look for.</summary>
-    public static string? Pattern(string? text) =>
+    /// <summary>Returns a LIKE pattern, or null if there is nothing to search for.</summary>
+    private static string? Pattern(string? text) =>
         string.IsNullOrWhiteSpace(text)
             ? null
             : "%"
@@ -15,7 +17,12 @@ internal static class Search
                     .Replace("_", "\\_", StringComparison.Ordinal)
                 + "%";
 
-    /// <summary>A condition: one of the columns has the words of parameter <paramref name="parameter"/>.</summary>
-    public static string In(string parameter, params IReadOnlyList<string> columns) =>
-        $"({string.Join(" OR ", columns.Select(column => $"lower({column}) LIKE {parameter} ESCAPE '\\'"))})";
+    /// <summary>Returns the condition that one of the columns contains the text, or null if there is nothing to search for.</summary>
+    public static Sql? In(string? text, params IReadOnlyList<string> columns)
+    {
+        if (Pattern(text) is not { } pattern)
+            return null;
+        var tests = Sql.Join(" OR ", columns.Select(Sql.Raw).Select(column => (Sql)$"lower({column}) LIKE {pattern} ESCAPE '\\'"));
+        return $"({tests})";
+    }
 }

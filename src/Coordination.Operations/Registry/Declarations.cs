@@ -7,8 +7,8 @@ namespace Coordination.Operations;
 /// <summary>What an agent type has announced.</summary>
 internal sealed record Declarations(string AgentType, string? Owner, DateTimeOffset FirstSeenAt)
 {
-    private const int MaxTypes = 5_000;
-    private const int MaxContracts = 50_000;
+    private static readonly Sql MaxTypes = $"5000";
+    private static readonly Sql MaxContracts = $"50000";
 
     /// <summary>Every contract that it has ever announced.</summary>
     public IReadOnlyList<string> Contracts { get; init; } = [];
@@ -36,22 +36,22 @@ internal sealed record Declarations(string AgentType, string? Owner, DateTimeOff
     /// <summary>Reads the declarations of all agent types, by type.</summary>
     public static async Task<IReadOnlyDictionary<string, Declarations>> ReadAsync(IQueries queries, CancellationToken cancellationToken)
     {
-        var sql = queries.Dialect;
         var contracts = (
             await queries.QueryAsync(
-                new Statement($"SELECT agent_type, contract FROM {sql.Table("agent_contract")} LIMIT {MaxContracts}"),
-                row => (Type: row.GetString(0), Contract: row.GetString(1)),
+                $"SELECT agent_type, contract FROM coordination.agent_contract LIMIT {MaxContracts}",
+                row => (Type: row.Text("agent_type"), Contract: row.Text("contract")),
                 cancellationToken
             )
         ).ToLookup(one => one.Type, one => one.Contract, StringComparer.Ordinal);
         var types = await queries.QueryAsync(
-            new Statement(
-                $"SELECT agent_type, owner, first_seen_at, tools, mcp_servers FROM {sql.Table("coord_v1_agent_types")} ORDER BY first_seen_at LIMIT {MaxTypes}"
-            ),
+            $"SELECT agent_type, owner, first_seen_at, tools, mcp_servers FROM coordination.coord_v1_agent_types ORDER BY first_seen_at LIMIT {MaxTypes}",
             row =>
-                new Declarations(row.GetString(0), row.Text(1), sql.ReadTime(row, 2)) { Contracts = [.. contracts[row.GetString(0)]] }.With(
-                    JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text(3) ?? "{}")!,
-                    JsonSerializer.Deserialize<List<AnnouncedMcpServer>>(row.Text(4) ?? "[]", MonitorJson.Options)!
+                new Declarations(row.Text("agent_type"), row.TextOrNull("owner"), row.Time("first_seen_at"))
+                {
+                    Contracts = [.. contracts[row.Text("agent_type")]],
+                }.With(
+                    JsonSerializer.Deserialize<Dictionary<string, string>>(row.TextOrNull("tools") ?? "{}")!,
+                    JsonSerializer.Deserialize<List<AnnouncedMcpServer>>(row.TextOrNull("mcp_servers") ?? "[]", MonitorJson.Options)!
                 ),
             cancellationToken
         );

@@ -23,28 +23,25 @@ internal sealed record FeedState(
     /// <summary>Returns the state, which is null before the first pass, and the database's time.</summary>
     public static async Task<(FeedState? State, DateTimeOffset Now)> ReadAsync(IQueries queries, CancellationToken cancellationToken)
     {
-        var sql = queries.Dialect;
         var rows = await queries.QueryAsync(
-            new Statement(
-                $"""
-                SELECT f.version, f.position, f.history_from, f.ballots_from, f.complete_since, f.counted_until, f.changed_at, {sql.Now}
-                FROM (SELECT 1 AS id) one LEFT JOIN {sql.Table("monitor_usage_feed")} f ON f.id = one.id
-                """
-            ),
+            $"""
+            SELECT f.version, f.position, f.history_from, f.ballots_from, f.complete_since, f.counted_until, f.changed_at, {Sql.Now} AS read_at
+            FROM (SELECT 1 AS id) one LEFT JOIN coordination.monitor_usage_feed f ON f.id = one.id
+            """,
             row =>
                 (
-                    row.IsDBNull(0)
+                    row.IsNull("version")
                         ? null
                         : new FeedState(
-                            row.GetInt64(0),
-                            FeedPlace.Parse(row.GetString(1)),
-                            sql.ReadTime(row, 2),
-                            sql.ReadTime(row, 3),
-                            sql.ReadTime(row, 4),
-                            sql.Time(row, 5),
-                            sql.ReadTime(row, 6)
+                            row.Long("version"),
+                            FeedPlace.Parse(row.Text("position")),
+                            row.Time("history_from"),
+                            row.Time("ballots_from"),
+                            row.Time("complete_since"),
+                            row.TimeOrNull("counted_until"),
+                            row.Time("changed_at")
                         ),
-                    sql.ReadTime(row, 7)
+                    row.Time("read_at")
                 ),
             cancellationToken
         );

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Globalization;
 using Coordination.Persistence;
 
@@ -22,8 +21,6 @@ internal sealed class RegistryReads(Reads reads)
     private const string UnnamedContracts =
         "The agent type has several contracts, so steps that name none appear only among the users of the agent type.";
     private static readonly TimeSpan StaleAfter = TimeSpan.FromMinutes(2);
-    private readonly SqlDialect sql = reads.Dialect;
-    private readonly string usage = reads.Dialect.Table("monitor_usage");
 
     /// <exception cref="Refusal">A parameter is invalid.</exception>
     public async Task<RegistryList> ListAsync(string? kind, bool onlyOrphans, int days, int limit, CancellationToken cancellationToken)
@@ -31,26 +28,22 @@ internal sealed class RegistryReads(Reads reads)
         kind = Choice.OneOf("kind", kind, UsageKinds.Listed);
         CheckRanges(days, limit);
         var (period, now) = await PeriodAsync(days, cancellationToken);
+        var (first, limitOfSeen) = (UsageDays.Start(now), Sql.Raw($"{MaxSeen}"));
+        IEnumerable<string> kinds = kind is null ? UsageKinds.Listed : [kind];
         var seen = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT kind, name, agent_type, effect_class, CAST(sum(CASE WHEN day >= @since THEN uses ELSE 0 END) AS bigint), max(last_at) FROM {usage}
-                WHERE day >= @first AND {sql.AnyOf(
-                    "kind",
-                    "@kinds"
-                )} GROUP BY kind, name, agent_type, effect_class ORDER BY 6 DESC LIMIT {MaxSeen}
-                """,
-                ("since", period.Since, ColumnKind.Time),
-                ("first", UsageDays.Start(now), ColumnKind.Time),
-                ("kinds", kind is null ? UsageKinds.Listed.ToArray() : [kind], ColumnKind.Text)
-            ),
+            $"""
+            SELECT kind, name, agent_type, effect_class,
+              CAST(sum(CASE WHEN day >= {period.Since} THEN uses ELSE 0 END) AS bigint) AS period_uses, max(last_at) AS last_used_at
+            FROM coordination.monitor_usage WHERE day >= {first} AND kind {kinds:in}
+            GROUP BY kind, name, agent_type, effect_class ORDER BY last_used_at DESC LIMIT {limitOfSeen}
+            """,
             row => new SeenUse(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetString(2),
-                row.GetString(3),
-                row.GetInt64(4),
-                sql.ReadTime(row, 5)
+                row.Text("kind"),
+                row.Text("name"),
+                row.Text("agent_type"),
+                row.Text("effect_class"),
+                row.Long("period_uses"),
+                row.Time("last_used_at")
             ),
             cancellationToken
         );
@@ -76,28 +69,20 @@ internal sealed class RegistryReads(Reads reads)
         var name = query.Name is { Length: > 0 } given ? given : throw Missing("name");
         CheckRanges(query.Days, query.Limit);
         var (period, _) = await PeriodAsync(query.Days, cancellationToken);
-        var (condition, values) = ("kind = @kind AND name = @name", new List<StatementParameter>());
-        values.AddRange(("kind", kind, ColumnKind.Text), ("name", name, ColumnKind.Text));
-        if (query.AgentType is { Length: > 0 } agent)
-        {
-            condition += " AND agent_type = @agent";
-            values.Add(("agent", agent, ColumnKind.Text));
-        }
-        if (query.Tenants is { } tenants)
-        {
-            condition += $" AND tenant <> '' AND {sql.AnyOf("tenant", "@tenants")}";
-            values.Add(("tenants", tenants.ToArray(), ColumnKind.Text));
-        }
-        const string Subject = "run_name, requester, agent_type, started_by, tenant";
+        var where = Conditions.Where([
+            $"kind = {kind} AND name = {name} AND day >= {period.Since}",
+            Conditions.If(query.AgentType is { Length: > 0 }, $"agent_type = {query.AgentType}"),
+            Conditions.If(query.Tenants is not null, $"tenant <> ''"),
+            Conditions.Tenants(query.Tenants),
+        ]);
+        Sql subject = $"run_name, requester, agent_type, started_by, tenant";
+        var oneMore = query.Limit + 1;
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT {Subject}, CAST(sum(uses) AS bigint), max(last_at), CAST(sum(sum(uses)) OVER () AS bigint) FROM {usage}
-                WHERE {condition} AND day >= @since GROUP BY {Subject} ORDER BY 6 DESC, {Subject} LIMIT @limit
-                """,
-                [.. values, ("since", period.Since, ColumnKind.Time), ("limit", query.Limit + 1, ColumnKind.Int32)]
-            ),
-            row => (Row: RowOf(row), Total: row.GetInt64(7)),
+            $"""
+            SELECT {subject}, CAST(sum(uses) AS bigint) AS period_uses, max(last_at) AS last_used_at, CAST(sum(sum(uses)) OVER () AS bigint) AS total
+            FROM coordination.monitor_usage{where} GROUP BY {subject} ORDER BY 6 DESC, {subject} LIMIT {oneMore}
+            """,
+            row => (Row: RowOf(row), Total: row.Long("total")),
             cancellationToken
         );
         if (rows.Count == 0 && query.Tenants is null && !await IsKnownAsync(kind, name, query.AgentType, cancellationToken))
@@ -118,20 +103,25 @@ internal sealed class RegistryReads(Reads reads)
 
     private async Task<bool> HasSiblingAsync(string contract, CancellationToken cancellationToken) =>
         await reads.FindAsync(
-            new Statement(
-                $"SELECT o.contract FROM {sql.Table("agent_contract")} c JOIN {sql.Table("agent_contract")} o "
-                    + "ON o.agent_type = c.agent_type AND o.contract <> c.contract WHERE c.contract = @contract LIMIT 1",
-                ("contract", contract, ColumnKind.Text)
-            ),
-            row => row.GetString(0),
+            $"SELECT o.contract FROM coordination.agent_contract c JOIN coordination.agent_contract o "
+                + $"ON o.agent_type = c.agent_type AND o.contract <> c.contract WHERE c.contract = {contract} LIMIT 1",
+            row => row.Text("contract"),
             cancellationToken
         )
             is not null;
 
-    private UsageRow RowOf(DbDataReader row)
+    private static UsageRow RowOf(Row row)
     {
-        string? Known(int column) => row.GetString(column) is { Length: > 0 } text ? text : null;
-        return new UsageRow(Known(4), Known(0), Known(1), Known(2), Known(3), row.GetInt64(5), sql.ReadTime(row, 6));
+        string? Known(string column) => row.Text(column) is { Length: > 0 } text ? text : null;
+        return new UsageRow(
+            Known("tenant"),
+            Known("run_name"),
+            Known("requester"),
+            Known("agent_type"),
+            Known("started_by"),
+            row.Long("period_uses"),
+            row.Time("last_used_at")
+        );
     }
 
     /// <summary>A mistyped name must not read as "no one uses it".</summary>
@@ -140,13 +130,9 @@ internal sealed class RegistryReads(Reads reads)
         var types = await Declarations.ReadAsync(reads, cancellationToken);
         if (agentType is { Length: > 0 } && !types.ContainsKey(agentType))
             throw Refusal.NotFound($"There is no agent type '{Text.Bounded(agentType, 200)}'");
-        var any = new Statement(
-            $"SELECT name FROM {usage} WHERE kind = @kind AND name = @name LIMIT 1",
-            ("kind", kind, ColumnKind.Text),
-            ("name", name, ColumnKind.Text)
-        );
+        Sql any = $"SELECT name FROM coordination.monitor_usage WHERE kind = {kind} AND name = {name} LIMIT 1";
         return types.Values.Any(type => type.Includes(kind, name))
-            || await reads.FindAsync(any, row => row.GetString(0), cancellationToken) is not null;
+            || await reads.FindAsync(any, row => row.Text("name"), cancellationToken) is not null;
     }
 
     private async Task<(UsagePeriod Period, DateTimeOffset Now)> PeriodAsync(int days, CancellationToken cancellationToken)

@@ -103,18 +103,14 @@ internal sealed class UsageFeed(IUnitOfWorkFactory units)
                 "run_id, step_id, type, at",
                 "step_id IS NOT NULL"
             ),
-            row =>
+            sql.ByName(row =>
                 (
-                    sql.ReadGuid(row, 0),
-                    row.GetString(2) is (HistoryEvents.StepDispatched or HistoryEvents.StepCompensating) and var type
-                        ? new SentAttempt(
-                            sql.ReadGuid(row, 0),
-                            row.GetString(1),
-                            type == HistoryEvents.StepCompensating,
-                            sql.ReadTime(row, 3)
-                        )
+                    row.Id("run_id"),
+                    row.Text("type") is (HistoryEvents.StepDispatched or HistoryEvents.StepCompensating) and var type
+                        ? new SentAttempt(row.Id("run_id"), row.Text("step_id"), type == HistoryEvents.StepCompensating, row.Time("at"))
                         : null
-                ),
+                )
+            ),
             cancellationToken
         );
 

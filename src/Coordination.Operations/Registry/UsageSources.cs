@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 
@@ -26,13 +25,11 @@ internal sealed class UsageSources(IQueries queries)
     /// <summary>Covers ballots that commit late, and voters that are still working when their ballot is decided.</summary>
     public static readonly TimeSpan BallotGrace = TimeSpan.FromMinutes(10);
 
-    private readonly SqlDialect sql = queries.Dialect;
-    private readonly string sources = queries.Dialect.Table("monitor_usage_source");
-    private readonly string journal = queries.Dialect.Table("effect_journal");
-    private readonly string ballots = queries.Dialect.Table("ballot");
-    private readonly string records = queries.Dialect.Table("ballot_record");
-    private readonly string runs = queries.Dialect.Table("run");
-    private readonly string chains = queries.Dialect.Table("run_chain");
+    private static readonly Sql FoundLimit = Sql.Raw($"{MaxFound}");
+    private static readonly Sql RecordLimit = Sql.Raw($"{MaxRecords}");
+    private static readonly Sql AddressLimit = Sql.Raw($"{ModelAddress.MaxBytes}");
+    private static readonly Sql IntentKind = Sql.Raw($"{JournalKind.Intent}");
+    private static readonly Sql VoteKind = Sql.Raw($"{BallotRecordKind.Vote}");
 
     /// <summary>Returns the ballots since a time that have no cursor yet, oldest first.</summary>
     public Task<IReadOnlyList<(Guid Id, DateTimeOffset OpenedAt)>> NewBallotsAsync(
@@ -40,36 +37,33 @@ internal sealed class UsageSources(IQueries queries)
         CancellationToken cancellationToken
     ) =>
         queries.QueryAsync(
-            new Statement(
-                $"""
-                SELECT ballot_id, opened_at FROM {ballots} b WHERE opened_at >= @since AND NOT EXISTS (SELECT 1 FROM {sources} s WHERE s.id = b.ballot_id)
-                ORDER BY opened_at LIMIT {MaxFound}
-                """,
-                ("since", since, ColumnKind.Time)
-            ),
-            row => (sql.ReadGuid(row, 0), sql.ReadTime(row, 1)),
+            $"""
+            SELECT ballot_id, opened_at FROM coordination.ballot b WHERE opened_at >= {since} AND NOT EXISTS (SELECT 1 FROM coordination.monitor_usage_source s WHERE s.id = b.ballot_id)
+            ORDER BY opened_at LIMIT {FoundLimit}
+            """,
+            row => (row.Id("ballot_id"), row.Time("opened_at")),
             cancellationToken
         );
 
     /// <summary>Returns the watched sources and the running attempts that have new records, and the ballots that need no more watching.</summary>
-    public Task<IReadOnlyList<Guid>> ChangedAsync(DateTimeOffset now, CancellationToken cancellationToken) =>
-        queries.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.id FROM {sources} s WHERE s.watched AND (
-                  (SELECT max(seq) FROM {journal} j WHERE j.run_id = s.id) > s.journal_seq
-                  OR (SELECT max(seq) FROM {records} r WHERE r.ballot_id = s.id) > s.record_seq
-                  OR NOT coalesce((SELECT {IsActive} FROM {ballots} b WHERE b.ballot_id = s.id), FALSE))
-                UNION ALL
-                SELECT c.run_id FROM {sql.Table("coord_v1_claims")} c WHERE c.state = 'open' AND c.owner IS NOT NULL
-                  AND (SELECT max(seq) FROM {journal} j WHERE j.run_id = c.run_id) > coalesce((SELECT journal_seq FROM {sources} s WHERE s.id = c.run_id), 0)
-                LIMIT {MaxFound}
-                """,
-                Settled(now)
-            ),
-            row => sql.ReadGuid(row, 0),
+    public Task<IReadOnlyList<Guid>> ChangedAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var isActive = IsActive(now);
+        return queries.QueryAsync(
+            $"""
+            SELECT s.id AS id FROM coordination.monitor_usage_source s WHERE s.watched AND (
+              (SELECT max(seq) FROM coordination.effect_journal j WHERE j.run_id = s.id) > s.journal_seq
+              OR (SELECT max(seq) FROM coordination.ballot_record r WHERE r.ballot_id = s.id) > s.record_seq
+              OR NOT coalesce((SELECT {isActive} FROM coordination.ballot b WHERE b.ballot_id = s.id), FALSE))
+            UNION ALL
+            SELECT c.run_id FROM coordination.coord_v1_claims c WHERE c.state = 'open' AND c.owner IS NOT NULL
+              AND (SELECT max(seq) FROM coordination.effect_journal j WHERE j.run_id = c.run_id) > coalesce((SELECT journal_seq FROM coordination.monitor_usage_source s WHERE s.id = c.run_id), 0)
+            LIMIT {FoundLimit}
+            """,
+            row => row.Id("id"),
             cancellationToken
         );
+    }
 
     /// <summary>Returns the new uses of some runs and ballots, and the cursors that have moved.</summary>
     public async Task<(List<Use> Uses, Dictionary<Guid, SourceCursor> Moved)> ReadAsync(
@@ -109,16 +103,22 @@ internal sealed class UsageSources(IQueries queries)
         return (uses, moved);
     }
 
-    private const string IsActive = "(b.status <> 'Decided' OR coalesce(b.decided_at, b.opened_at) >= @settled)";
-
-    private static StatementParameter Settled(DateTimeOffset now) => ("settled", now - BallotGrace, ColumnKind.Time);
+    private static Sql IsActive(DateTimeOffset now)
+    {
+        var settled = now - BallotGrace;
+        return $"(b.status <> 'Decided' OR coalesce(b.decided_at, b.opened_at) >= {settled})";
+    }
 
     private async Task<Dictionary<Guid, SourceCursor>> CursorsAsync(Guid[] ids, CancellationToken cancellationToken) =>
         (
             await QueryAsync(
-                $"SELECT id, journal_seq, record_seq, watched FROM {sources} WHERE {sql.AnyOf("id", "@ids")}",
+                $"SELECT id, journal_seq, record_seq, watched FROM coordination.monitor_usage_source WHERE id {ids:in}",
                 ids,
-                row => KeyValuePair.Create(sql.ReadGuid(row, 0), new SourceCursor(row.GetInt64(1), row.GetInt64(2), row.GetBoolean(3))),
+                row =>
+                    KeyValuePair.Create(
+                        row.Id("id"),
+                        new SourceCursor(row.Long("journal_seq"), row.Long("record_seq"), row.Bool("watched"))
+                    ),
                 cancellationToken
             )
         ).ToDictionary();
@@ -126,34 +126,27 @@ internal sealed class UsageSources(IQueries queries)
     /// <summary>Workers write these rows, so times and texts are bounded before they are read.</summary>
     private Task<IReadOnlyList<CallRecord>> JournalsAsync(Guid[] ids, DateTimeOffset now, CancellationToken cancellationToken) =>
         queries.QueryAsync(
-            new Statement(
-                $"""
-                SELECT j.run_id, j.seq, CASE WHEN j.at > @now THEN @now WHEN j.at < @earliest THEN @earliest ELSE j.at END,
-                  j.kind, j.step_id, j.compensating, substr(j.tool, 1, 250), substr(j.class, 1, 20), j.duration_ms IS NOT NULL,
-                  CASE WHEN j.kind = '{JournalKind.Intent}' AND j.class = 'pure' THEN substr(j.args, 1, {ModelAddress.MaxBytes}) END
-                FROM {journal} j LEFT JOIN {sources} s ON s.id = j.run_id
-                WHERE {sql.AnyOf(
-                    "j.run_id",
-                    "@ids"
-                )} AND j.seq > coalesce(s.journal_seq, 0) AND j.seq <= coalesce(s.journal_seq, 0) + {MaxRecords}
-                """,
-                ("ids", ids, ColumnKind.Uuid),
-                ("now", now, ColumnKind.Time),
-                ("earliest", DateTimeOffset.UnixEpoch, ColumnKind.Time)
-            ),
+            $"""
+            SELECT j.run_id, j.seq, CASE WHEN j.at > {now} THEN {now} WHEN j.at < {DateTimeOffset.UnixEpoch} THEN {DateTimeOffset.UnixEpoch} ELSE j.at END AS bounded_at,
+              j.kind, j.step_id, j.compensating, substr(j.tool, 1, 250) AS tool_name, substr(j.class, 1, 20) AS effect_class,
+              j.duration_ms IS NOT NULL AS has_duration,
+              CASE WHEN j.kind = '{IntentKind}' AND j.class = 'pure' THEN substr(j.args, 1, {AddressLimit}) END AS address
+            FROM coordination.effect_journal j LEFT JOIN coordination.monitor_usage_source s ON s.id = j.run_id
+            WHERE j.run_id {ids:in} AND j.seq > coalesce(s.journal_seq, 0) AND j.seq <= coalesce(s.journal_seq, 0) + {RecordLimit}
+            """,
             row => new CallRecord(
-                sql.ReadGuid(row, 0),
-                row.GetInt64(1),
-                sql.ReadTime(row, 2),
-                row.GetString(3),
-                row.GetString(4),
-                row.GetBoolean(5)
+                row.Id("run_id"),
+                row.Long("seq"),
+                row.Time("bounded_at"),
+                row.Text("kind"),
+                row.Text("step_id"),
+                row.Bool("compensating")
             )
             {
-                Tool = row.Text(6),
-                Class = row.Text(7),
-                HasDuration = row.GetBoolean(8),
-                Address = row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9),
+                Tool = row.TextOrNull("tool_name"),
+                Class = row.TextOrNull("effect_class"),
+                HasDuration = row.Bool("has_duration"),
+                Address = row.BytesOrNull("address"),
             },
             cancellationToken
         );
@@ -162,15 +155,16 @@ internal sealed class UsageSources(IQueries queries)
         (
             await QueryAsync(
                 $"""
-                SELECT r.ballot_id, r.seq, CASE WHEN r.kind = '{BallotRecordKind.Vote}' THEN r.line END
-                FROM {records} r LEFT JOIN {sources} s ON s.id = r.ballot_id WHERE {sql.AnyOf(
-                    "r.ballot_id",
-                    "@ids"
-                )} AND r.seq > coalesce(s.record_seq, 0)
+                SELECT r.ballot_id, r.seq, CASE WHEN r.kind = '{VoteKind}' THEN r.line END AS vote
+                FROM coordination.ballot_record r LEFT JOIN coordination.monitor_usage_source s ON s.id = r.ballot_id WHERE r.ballot_id {ids:in} AND r.seq > coalesce(s.record_seq, 0)
                 """,
                 ids,
                 row =>
-                    (Id: sql.ReadGuid(row, 0), Seq: (long)row.GetInt32(1), Vote: row.Text(2) is { } line ? BallotRecord.Parse(line) : null),
+                    (
+                        Id: row.Id("ballot_id"),
+                        Seq: (long)row.Int("seq"),
+                        Vote: row.TextOrNull("vote") is { } line ? BallotRecord.Parse(line) : null
+                    ),
                 cancellationToken
             )
         ).ToLookup(line => line.Id, line => (line.Seq, line.Vote));
@@ -180,42 +174,38 @@ internal sealed class UsageSources(IQueries queries)
         Guid[] ids,
         DateTimeOffset now,
         CancellationToken cancellationToken
-    ) =>
-        (
-            await queries.QueryAsync(
-                new Statement(
-                    $"""
-                    SELECT b.ballot_id, b.tenant, coalesce(r.name, 'ballot:' || b.policy), coalesce(c.requester, b.requester), c.submitter, {IsActive}
-                    FROM {ballots} b LEFT JOIN {runs} r ON r.run_id = b.run_id AND r.tenant = b.tenant LEFT JOIN {chains} c ON c.run_id = r.run_id
-                    WHERE {sql.AnyOf("b.ballot_id", "@ids")}
-                    """,
-                    ("ids", ids, ColumnKind.Uuid),
-                    Settled(now)
-                ),
-                row => KeyValuePair.Create(sql.ReadGuid(row, 0), (SubjectOf(row), row.GetBoolean(5))),
-                cancellationToken
-            )
-        ).ToDictionary();
+    )
+    {
+        var isActive = IsActive(now);
+        var rows = await queries.QueryAsync(
+            $"""
+            SELECT b.ballot_id, b.tenant, coalesce(r.name, 'ballot:' || b.policy) AS run_name, coalesce(c.requester, b.requester) AS requested_by,
+              c.submitter, {isActive} AS is_active
+            FROM coordination.ballot b LEFT JOIN coordination.run r ON r.run_id = b.run_id AND r.tenant = b.tenant LEFT JOIN coordination.run_chain c ON c.run_id = r.run_id
+            WHERE b.ballot_id {ids:in}
+            """,
+            row => KeyValuePair.Create(row.Id("ballot_id"), (SubjectOf(row), row.Bool("is_active"))),
+            cancellationToken
+        );
+        return rows.ToDictionary();
+    }
 
     private async Task<Dictionary<Guid, UsingRun>> RunsAsync(Guid[] ids, CancellationToken cancellationToken) =>
         (
             await QueryAsync(
                 $"""
-                SELECT r.run_id, r.tenant, r.name, coalesce(c.requester, r.requester), c.submitter, r.plan
-                FROM {runs} r LEFT JOIN {chains} c ON c.run_id = r.run_id WHERE {sql.AnyOf("r.run_id", "@ids")}
+                SELECT r.run_id, r.tenant, r.name AS run_name, coalesce(c.requester, r.requester) AS requested_by, c.submitter, r.plan
+                FROM coordination.run r LEFT JOIN coordination.run_chain c ON c.run_id = r.run_id WHERE r.run_id {ids:in}
                 """,
                 ids,
-                row => KeyValuePair.Create(sql.ReadGuid(row, 0), new UsingRun(SubjectOf(row), UsingStep.In(row.GetString(5)))),
+                row => KeyValuePair.Create(row.Id("run_id"), new UsingRun(SubjectOf(row), UsingStep.In(row.Text("plan")))),
                 cancellationToken
             )
         ).ToDictionary();
 
-    private static UsageSubject SubjectOf(DbDataReader row) => new(row.GetString(1), row.GetString(2), row.GetString(3), row.Text(4) ?? "");
+    private static UsageSubject SubjectOf(Row row) =>
+        new(row.Text("tenant"), row.Text("run_name"), row.Text("requested_by"), row.TextOrNull("submitter") ?? "");
 
-    private async Task<IReadOnlyList<T>> QueryAsync<T>(
-        string text,
-        Guid[] ids,
-        Func<DbDataReader, T> read,
-        CancellationToken cancellationToken
-    ) => ids.Length == 0 ? [] : await queries.QueryAsync(new Statement(text, ("ids", ids, ColumnKind.Uuid)), read, cancellationToken);
+    private async Task<IReadOnlyList<T>> QueryAsync<T>(Sql query, Guid[] ids, Func<Row, T> read, CancellationToken cancellationToken) =>
+        ids.Length == 0 ? [] : await queries.QueryAsync(query, read, cancellationToken);
 }

@@ -14,60 +14,52 @@ internal readonly record struct UsageSum(long Uses, DateTimeOffset LastAt)
 internal sealed class UsageStore(IUnitOfWorkFactory units)
 {
     private const string Overtaken = "another process has counted these uses";
-    private const string KeyColumns = "kind, name, agent_type, effect_class, tenant, run_name, requester, started_by";
+    private static readonly Sql KeyColumns = $"kind, name, agent_type, effect_class, tenant, run_name, requester, started_by";
     private const int MaxChanges = 5_000;
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly StoreQueries queries = new(units);
-    private readonly string usage = units.Dialect.Table("monitor_usage");
-    private readonly string feed = units.Dialect.Table("monitor_usage_feed");
-    private readonly string sources = units.Dialect.Table("monitor_usage_source");
-    private readonly string declared = units.Dialect.Table("monitor_usage_declared");
 
     /// <summary>Starts the feed 30 days back, so that it counts what the database still has of that time.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         var (end, now) = await HistoryFeed.EndAsync(queries, cancellationToken);
-        var (start, runs) = (UsageDays.Start(now), sql.Table("run"));
-        StatementParameter from = ("from", start, ColumnKind.Time);
+        var (start, column) = (UsageDays.Start(now), Sql.Raw(HistoryFeed.Column(sql)));
         // Only runs have an index on time. Retention deletes in the same order, so nothing is missing after the end of the oldest finished run.
         var found = await units.QueryAsync(
-            new Statement(
-                $"""
-                SELECT (SELECT min({HistoryFeed.Column(sql)}) FROM {sql.Table("run_history")} WHERE run_id IN (
-                    SELECT run_id FROM (SELECT run_id FROM {runs} WHERE accepted_at < @from ORDER BY accepted_at DESC LIMIT 1) earlier
-                    UNION ALL SELECT run_id FROM (SELECT run_id FROM {runs} WHERE accepted_at >= @from ORDER BY accepted_at LIMIT 100) later)),
-                  (SELECT ended_at FROM {runs} WHERE ended_at IS NOT NULL ORDER BY accepted_at LIMIT 1)
-                """,
-                from
-            ),
-            row => (First: Math.Min(row.Long(0) ?? end.Settled, end.Settled), OldestEnd: sql.Time(row, 1) ?? now),
+            $"""
+            SELECT (SELECT min({column}) FROM coordination.run_history WHERE run_id IN (
+                SELECT run_id FROM (SELECT run_id FROM coordination.run WHERE accepted_at < {start} ORDER BY accepted_at DESC LIMIT 1) earlier
+                UNION ALL SELECT run_id FROM (SELECT run_id FROM coordination.run WHERE accepted_at >= {start} ORDER BY accepted_at LIMIT 100) later)) AS first_entry,
+              (SELECT ended_at FROM coordination.run WHERE ended_at IS NOT NULL ORDER BY accepted_at LIMIT 1) AS oldest_end
+            """,
+            row =>
+                (
+                    First: Math.Min(row.LongOrNull("first_entry") ?? end.Settled, end.Settled),
+                    OldestEnd: row.TimeOrNull("oldest_end") ?? now
+                ),
             cancellationToken
         );
         var (first, oldestEnd) = found[0];
+        var (position, complete) = (new FeedPlace(first, first, []).ToString(), oldestEnd > start ? oldestEnd : start);
         await units.ExecuteAsync(
-            new Statement(
-                $"""
-                INSERT INTO {feed} (id, version, position, history_from, ballots_from, complete_since, changed_at)
-                VALUES (1, 0, @position, @from, @from, @complete, @from) ON CONFLICT (id) DO NOTHING
-                """,
-                ("position", new FeedPlace(first, first, []).ToString(), ColumnKind.Text),
-                from,
-                ("complete", oldestEnd > start ? oldestEnd : start, ColumnKind.Time)
-            ),
+            $"""
+            INSERT INTO coordination.monitor_usage_feed (id, version, position, history_from, ballots_from, complete_since, changed_at)
+            VALUES (1, 0, {position}, {start}, {start}, {complete}, {start}) ON CONFLICT (id) DO NOTHING
+            """,
             cancellationToken
         );
     }
 
     public Task<IReadOnlyList<UsageKey>> KeysAsync(DateTimeOffset day, CancellationToken cancellationToken) =>
         units.QueryAsync(
-            new Statement($"SELECT {KeyColumns} FROM {usage} WHERE day = @day", ("day", day, ColumnKind.Time)),
+            $"SELECT {KeyColumns} FROM coordination.monitor_usage WHERE day = {day}",
             row => new UsageKey(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetString(2),
-                row.GetString(3),
-                new UsageSubject(row.GetString(4), row.GetString(5), row.GetString(6), row.GetString(7))
+                row.Text("kind"),
+                row.Text("name"),
+                row.Text("agent_type"),
+                row.Text("effect_class"),
+                new UsageSubject(row.Text("tenant"), row.Text("run_name"), row.Text("requester"), row.Text("started_by"))
             ),
             cancellationToken
         );
@@ -104,11 +96,11 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
     {
         var (_, now) = await FeedState.ReadAsync(queries, cancellationToken);
         var hasMore = false;
-        foreach (var (table, old) in new[] { (usage, "day < @first"), (sources, "day < @first AND NOT watched") })
+        foreach (var (table, old) in new[] { ("monitor_usage", "day < @first"), ("monitor_usage_source", "day < @first AND NOT watched") })
         {
             // One more day is kept for a pass that began before midnight.
             var delete = new Statement(
-                sql.DeleteSome(table, old),
+                sql.DeleteSome(sql.Table(table), old),
                 ("first", UsageDays.Start(now).AddDays(-1), ColumnKind.Time),
                 ("limit", MaxChanges, ColumnKind.Int64)
             );
@@ -134,13 +126,10 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
         await using var work = units.Create(alone: true);
         foreach (var item in changes)
             work.Execute(
-                new Statement(
-                    current.Contains(item)
-                        ? $"INSERT INTO {declared} (kind, name, since) VALUES (@kind, @name, {sql.Now}) ON CONFLICT (kind, name) DO NOTHING"
-                        : $"DELETE FROM {declared} WHERE kind = @kind AND name = @name",
-                    ("kind", item.Kind, ColumnKind.Text),
-                    ("name", item.Name, ColumnKind.Text)
-                )
+                current.Contains(item)
+                    ? (Sql)
+                        $"INSERT INTO coordination.monitor_usage_declared (kind, name, since) VALUES ({item.Kind}, {item.Name}, {Sql.Now}) ON CONFLICT (kind, name) DO NOTHING"
+                    : (Sql)$"DELETE FROM coordination.monitor_usage_declared WHERE kind = {item.Kind} AND name = {item.Name}"
             );
         await work.CommitAsync(cancellationToken);
     }
@@ -151,59 +140,38 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
     ) =>
         (
             await queries.QueryAsync(
-                new Statement($"SELECT kind, name, since FROM {queries.Dialect.Table("monitor_usage_declared")}"),
-                row => KeyValuePair.Create((row.GetString(0), row.GetString(1)), queries.Dialect.ReadTime(row, 2)),
+                $"SELECT kind, name, since FROM coordination.monitor_usage_declared",
+                row => KeyValuePair.Create((row.Text("kind"), row.Text("name")), row.Time("since")),
                 cancellationToken
             )
         ).ToDictionary();
 
-    private Statement Move(FeedState state) =>
-        new(
-            $"""
-            UPDATE {feed} SET version = version + 1, position = @position, history_from = @history, ballots_from = @ballots, counted_until = @until,
-              changed_at = {sql.Now} WHERE id = 1 AND version = @version
-            """,
-            ("position", state.Position.ToString(), ColumnKind.Text),
-            ("history", state.HistoryFrom, ColumnKind.Time),
-            ("ballots", state.BallotsFrom, ColumnKind.Time),
-            ("until", state.CountedUntil, ColumnKind.Time),
-            ("version", state.Version, ColumnKind.Int64)
-        )
-        {
-            MustAffect = Overtaken,
-        };
+    private Statement Move(FeedState state)
+    {
+        var position = state.Position.ToString();
+        Sql move = $"""
+            UPDATE coordination.monitor_usage_feed SET version = version + 1, position = {position}, history_from = {state.HistoryFrom},
+              ballots_from = {state.BallotsFrom}, counted_until = {state.CountedUntil}, changed_at = {Sql.Now}
+            WHERE id = 1 AND version = {state.Version}
+            """;
+        return move.For(sql) with { MustAffect = Overtaken };
+    }
 
-    private Statement Add(DateTimeOffset day, UsageKey key, UsageSum sum) =>
-        new(
-            $"""
-            INSERT INTO {usage} AS u (day, id, {KeyColumns}, uses, last_at)
-            VALUES (@day, @id, @kind, @name, @agent, @class, @tenant, @run, @requester, @started_by, @uses, @last)
+    private static Sql Add(DateTimeOffset day, UsageKey key, UsageSum sum)
+    {
+        var (id, subject) = (key.ToId(), key.Subject);
+        return $"""
+            INSERT INTO coordination.monitor_usage AS u (day, id, {KeyColumns}, uses, last_at)
+            VALUES ({day}, {id}, {key.Kind}, {key.Name}, {key.AgentType}, {key.EffectClass},
+              {subject.Tenant}, {subject.RunName}, {subject.Requester}, {subject.StartedBy}, {sum.Uses}, {sum.LastAt})
             ON CONFLICT (day, id) DO UPDATE SET uses = u.uses + excluded.uses, last_at = CASE WHEN excluded.last_at > u.last_at THEN excluded.last_at ELSE u.last_at END
-            """,
-            ("day", day, ColumnKind.Time),
-            ("id", key.ToId(), ColumnKind.Uuid),
-            ("kind", key.Kind, ColumnKind.Text),
-            ("name", key.Name, ColumnKind.Text),
-            ("agent", key.AgentType, ColumnKind.Text),
-            ("class", key.EffectClass, ColumnKind.Text),
-            ("tenant", key.Subject.Tenant, ColumnKind.Text),
-            ("run", key.Subject.RunName, ColumnKind.Text),
-            ("requester", key.Subject.Requester, ColumnKind.Text),
-            ("started_by", key.Subject.StartedBy, ColumnKind.Text),
-            ("uses", sum.Uses, ColumnKind.Int64),
-            ("last", sum.LastAt, ColumnKind.Time)
-        );
+            """;
+    }
 
-    private Statement Put(Guid id, SourceCursor cursor, DateTimeOffset day) =>
-        new(
-            $"""
-            INSERT INTO {sources} (id, journal_seq, record_seq, watched, day) VALUES (@id, @journal, @record, @watched, @day)
+    private static Sql Put(Guid id, SourceCursor cursor, DateTimeOffset day) =>
+        $"""
+            INSERT INTO coordination.monitor_usage_source (id, journal_seq, record_seq, watched, day)
+            VALUES ({id}, {cursor.JournalSeq}, {cursor.RecordSeq}, {cursor.IsWatched}, {day})
             ON CONFLICT (id) DO UPDATE SET journal_seq = excluded.journal_seq, record_seq = excluded.record_seq, watched = excluded.watched, day = excluded.day
-            """,
-            ("id", id, ColumnKind.Uuid),
-            ("journal", cursor.JournalSeq, ColumnKind.Int64),
-            ("record", cursor.RecordSeq, ColumnKind.Int64),
-            ("watched", cursor.IsWatched, ColumnKind.Bool),
-            ("day", day, ColumnKind.Time)
-        );
+            """;
 }

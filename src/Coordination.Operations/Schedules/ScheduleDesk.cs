@@ -19,7 +19,7 @@ internal sealed class ScheduleDesk(IUnitOfWorkFactory units, ScheduleStore store
     public async Task<(IReadOnlyList<ScheduleInfo> Rows, string? Next)> PageAsync(NameQuery query, CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
-            query.Complete(units.Dialect, table.Infos(withPlan: false), "TRUE"),
+            query.Complete(units.Dialect, Sql.Raw(table.Infos(withPlan: false))).For(units.Dialect),
             table.ReadInfo,
             cancellationToken
         );

@@ -1,3 +1,4 @@
+using System.Data;
 using Npgsql;
 
 namespace Coordination.Operations;
@@ -47,16 +48,17 @@ internal sealed record RoleState
 
     public static async Task<RoleState> ReadAsync(NpgsqlDataSource database, string login, CancellationToken cancellationToken)
     {
+        var (createdHere, otherDatabases) = (WasCreatedHereOf(login), OtherDatabasesOf(login));
         await using var command = database.CreateCommand(
             $"""
-            SELECT team.oid IS NOT NULL, team.rolcanlogin IS TRUE, {WasCreatedHereOf(login)}, ARRAY({OtherDatabasesOf(login)}),
-                quote_ident(me.rolname),
-                (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = 'coordination.team'::regclass),
-                me.rolsuper OR me.rolcreaterole,
-                (me.rolsuper OR me.rolcreaterole AND NOT team.rolsuper
-                    AND (current_setting('server_version_num')::int < 160000 OR pg_has_role(team.oid, 'MEMBER WITH ADMIN OPTION'))) IS TRUE,
-                (pg_has_role('pg_signal_backend', 'USAGE') OR pg_has_role(team.oid, 'USAGE')
-                    OR NOT EXISTS (SELECT FROM pg_stat_activity WHERE usesysid = team.oid AND datname = current_database())) IS TRUE
+            SELECT team.oid IS NOT NULL AS role_exists, team.rolcanlogin IS TRUE AS can_log_in, {createdHere} AS created_here,
+              ARRAY({otherDatabases}) AS other_databases, quote_ident(me.rolname) AS quoted_user,
+              (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = 'coordination.team'::regclass) AS owns_tables,
+              me.rolsuper OR me.rolcreaterole AS may_create_roles,
+              (me.rolsuper OR me.rolcreaterole AND NOT team.rolsuper
+                AND (current_setting('server_version_num')::int < 160000 OR pg_has_role(team.oid, 'MEMBER WITH ADMIN OPTION'))) IS TRUE AS may_alter,
+              (pg_has_role('pg_signal_backend', 'USAGE') OR pg_has_role(team.oid, 'USAGE')
+                OR NOT EXISTS (SELECT FROM pg_stat_activity WHERE usesysid = team.oid AND datname = current_database())) IS TRUE AS may_signal
             FROM pg_roles me LEFT JOIN pg_roles team ON team.rolname = '{login}'
             WHERE me.rolname = current_user
             """
@@ -66,15 +68,15 @@ internal sealed record RoleState
         return new RoleState
         {
             Login = login,
-            Exists = row.GetBoolean(0),
-            CanLogIn = row.GetBoolean(1),
-            WasCreatedHere = row.GetBoolean(2),
-            OtherDatabases = await row.GetFieldValueAsync<string[]>(3, cancellationToken),
-            CurrentUser = row.GetString(4),
-            OwnsTables = row.GetBoolean(5),
-            MayCreateRoles = row.GetBoolean(6),
-            MayAlter = row.GetBoolean(7),
-            MayEndSessions = row.GetBoolean(7) || row.GetBoolean(8),
+            Exists = row.GetBoolean("role_exists"),
+            CanLogIn = row.GetBoolean("can_log_in"),
+            WasCreatedHere = row.GetBoolean("created_here"),
+            OtherDatabases = await row.GetFieldValueAsync<string[]>("other_databases", cancellationToken),
+            CurrentUser = row.GetString("quoted_user"),
+            OwnsTables = row.GetBoolean("owns_tables"),
+            MayCreateRoles = row.GetBoolean("may_create_roles"),
+            MayAlter = row.GetBoolean("may_alter"),
+            MayEndSessions = row.GetBoolean("may_alter") || row.GetBoolean("may_signal"),
         };
     }
 }

@@ -10,24 +10,23 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
     private const string Module = "teams";
     private const int Attempts = 3;
 
-    // A team whose role is missing, as after a restore without roles, gets its rights from `teams add`.
-    private static readonly string Revisions = $"""
-        SELECT r.rolname, obj_description(p.oid, 'pg_policy') FROM pg_roles r
-        LEFT JOIN pg_policy p ON p.polrelid = 'coordination.outbox'::regclass AND p.polname = r.rolname || '{TeamGrants.MarkerOf("")}'
-        WHERE r.rolname = ANY (@logins)
-        """;
-
     public async Task<IReadOnlyList<SchemaStep>> PendingAsync(CancellationToken cancellationToken)
     {
-        var all = database.IsPostgres ? await teams.ListAsync(cancellationToken) : [];
+        var all = units.Dialect.IsSqlite ? [] : await teams.ListAsync(cancellationToken);
         if (all.Count == 0)
             return [];
+        var (logins, marker) = (all.Select(team => team.Login), Sql.Raw(TeamGrants.MarkerOf("")));
+        // A team whose role is missing, as after a restore without roles, gets its rights from `teams add`.
         var revisions = await units.QueryAsync(
-            new Statement(Revisions, ("logins", all.Select(team => team.Login).ToArray(), ColumnKind.Text)),
+            $"""
+            SELECT r.rolname, obj_description(p.oid, 'pg_policy') AS revision FROM pg_roles r
+            LEFT JOIN pg_policy p ON p.polrelid = 'coordination.outbox'::regclass AND p.polname = r.rolname || '{marker}'
+            WHERE r.rolname {logins:in}
+            """,
             row =>
                 (
-                    Login: row.GetString(0),
-                    Revision: !row.IsDBNull(1) && int.TryParse(row.GetString(1), CultureInfo.InvariantCulture, out var n) ? n : 0
+                    Login: row.Text("rolname"),
+                    Revision: int.TryParse(row.TextOrNull("revision"), CultureInfo.InvariantCulture, out var n) ? n : 0
                 ),
             cancellationToken
         );
@@ -73,16 +72,16 @@ internal sealed class TeamRenewal(StoreDatabase database, IUnitOfWorkFactory uni
         Task RunAsync(string[] statements) => database.RunAsync(string.Join(";\n", statements), cancellationToken);
     }
 
-    private static string Unchanged(Team team) =>
-        $"""
+    private static string Unchanged(Team team)
+    {
+        var (agents, voters) = (string.Join(',', team.Agents), string.Join(',', team.Voters));
+        return $"""
             DO $$ BEGIN
                 IF NOT EXISTS (SELECT FROM coordination.team WHERE (name, tenant, agents, voters, for_people)
-                    = ('{team.Name}', '{team.Tenant}', '{string.Join(',', team.Agents)}', '{string.Join(
-                ',',
-                team.Voters
-            )}', {team.ForPeople})) THEN
+                    = ('{team.Name}', '{team.Tenant}', '{agents}', '{voters}', {team.ForPeople})) THEN
                     RAISE serialization_failure USING MESSAGE = 'Team {team.Name} was changed while its rights were renewed.';
                 END IF;
             END $$
             """;
+    }
 }

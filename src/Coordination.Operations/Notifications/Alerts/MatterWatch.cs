@@ -78,18 +78,24 @@ internal sealed partial class MatterWatch(
         await using var work = units.Create(alone: true);
         foreach (var item in plan.New)
             work.Execute(
-                store.Begin(Guid.CreateVersion7(), MatterRules.TopicOf(item), item.Kind, NoticeBody.Truncate(item.Title), item.Href)
+                NoticeStore.Begin(Guid.CreateVersion7(), MatterRules.TopicOf(item), item.Kind, NoticeBody.Truncate(item.Title), item.Href)
             );
         if (plan.GoOn.Count > 0)
-            work.Execute(store.GoesOn([.. plan.GoOn]));
+            work.Execute(NoticeStore.GoesOn([.. plan.GoOn]));
         if (plan.Over.Count > 0)
         {
-            foreach (var statement in store.End([.. plan.Over]).Concat(store.Forget(Kept)))
+            foreach (var statement in NoticeStore.End([.. plan.Over]).Concat(NoticeStore.Forget(Kept)))
                 work.Execute(statement);
         }
         foreach (var saying in plan.Say)
             work.Execute(
-                store.Write(Guid.CreateVersion7(), saying.Matter.Id, saying.Receiver, saying.Number, NoticeBody.Of(saying, options, now))
+                NoticeStore.Write(
+                    Guid.CreateVersion7(),
+                    saying.Matter.Id,
+                    saying.Receiver,
+                    saying.Number,
+                    NoticeBody.Of(saying, options, now)
+                )
             );
         await work.CommitAsync(cancellationToken);
     }
