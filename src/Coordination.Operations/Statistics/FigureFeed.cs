@@ -4,15 +4,15 @@ using Coordination.Persistence;
 namespace Coordination.Operations;
 
 /// <summary>
-/// Counts what happens, as long as its link holds. 1. Entries of the history that were committed since the last look are read, whatever order they were committed in.
-/// 2. Each adds to the points of time that it lies in. 3. Points and place are one transaction: neither a crash nor a change of processes counts anything twice, or not at
-/// all. What was there before the first look is not counted.
+/// Computes the statistics while its link is open. It reads the history entries that were committed since its position, and adds each to its time
+/// buckets. The buckets and the position are written in one transaction, so every entry counts exactly once, also after a crash or a change of
+/// process. Entries from before the first start are not counted.
 /// </summary>
 internal sealed class FigureFeed(IProjectionLink link)
 {
     private static readonly string Events = string.Join(", ", Counting.Events.Select(name => $"'{name}'"));
-    private readonly SqlDialect sql = link.Dialect;
-    private readonly ProjectionReads runs = new(link, link is PostgresLink);
+    private static readonly Sql CountUnknown = Sql.Raw(CostNotes.CountUnknown);
+    private readonly ProjectionReads runs = new(link);
     private FeedPlace place = new(0, 0, []);
     private DateTimeOffset since;
 
@@ -20,11 +20,11 @@ internal sealed class FigureFeed(IProjectionLink link)
     {
         var (now, at) = await HistoryFeed.EndAsync(link, cancellationToken);
         var stored = await link.QueryAsync(
-            new Statement($"SELECT position, since FROM {sql.Table("monitor_figure_feed")} WHERE name = 'history'"),
-            row => (Place: FeedPlace.Parse(row.GetString(0)), Since: sql.ReadTime(row, 1)),
+            $"SELECT position, since FROM coordination.monitor_figure_feed WHERE name = 'history'",
+            row => (Place: FeedPlace.Parse(row.Text("position")), Since: row.Time("since")),
             cancellationToken
         );
-        // A place ahead of the database: it was restored into another server, whose transactions have other numbers.
+        // A position ahead of the database means that it was restored into another server, which has other transaction ids.
         if (stored is [var known] && known.Place.Settled <= now.End)
         {
             (place, since) = known;
@@ -34,7 +34,7 @@ internal sealed class FigureFeed(IProjectionLink link)
         await link.WriteAsync([Move(now)], cancellationToken);
     }
 
-    /// <summary>Counts what is new, or a piece of it; true: there is more.</summary>
+    /// <summary>Counts one batch of new entries. Returns true if more follow.</summary>
     public async Task<bool> FollowAsync(CancellationToken cancellationToken)
     {
         var (now, at) = await HistoryFeed.EndAsync(link, cancellationToken);
@@ -51,7 +51,7 @@ internal sealed class FigureFeed(IProjectionLink link)
         return !ReferenceEquals(next, now);
     }
 
-    /// <summary>Keeps how many steps wait now.</summary>
+    /// <summary>Records the current number of waiting steps.</summary>
     public async Task SampleAsync(IReadOnlyList<AgentTypeView> agents, CancellationToken cancellationToken)
     {
         var (_, at) = await HistoryFeed.EndAsync(link, cancellationToken);
@@ -62,20 +62,11 @@ internal sealed class FigureFeed(IProjectionLink link)
         await WriteAsync(points, place, cancellationToken);
     }
 
-    /// <summary>Removes what no span shows any more.</summary>
+    /// <summary>Deletes the points that are older than their span.</summary>
     public async Task ForgetAsync(CancellationToken cancellationToken)
     {
         var (_, at) = await HistoryFeed.EndAsync(link, cancellationToken);
-        await link.WriteAsync(
-            [
-                .. FigureSpan.All.Select(span => new Statement(
-                    $"DELETE FROM {sql.Table("monitor_figure")} WHERE span = @span AND at < @first",
-                    ("span", span.Name, ColumnKind.Text),
-                    ("first", span.FirstAt(at), ColumnKind.Time)
-                )),
-            ],
-            cancellationToken
-        );
+        await link.WriteAsync([.. FigureSpan.All.Select(span => Delete(span.Name, span.FirstAt(at)))], cancellationToken);
     }
 
     private Task<IReadOnlyList<CountedEntry>> EntriesAsync(FeedPlace next, CancellationToken cancellationToken)
@@ -83,15 +74,22 @@ internal sealed class FigureFeed(IProjectionLink link)
         // Steps that were never sent to a worker have no attempt.
         var counted = $"type IN ({Events}) AND (step_id IS NULL OR attempt > 0)";
         return link.QueryAsync(
-            HistoryFeed.Between(sql, place, next, since, "run_id, at, type, step_id, coalesce(attempt, 0), data", counted),
-            row => new CountedEntry(
-                sql.ReadGuid(row, 0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.Text(3),
-                row.GetInt32(4),
-                row.IsDBNull(5) ? Nothing : JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(5)) ?? Nothing
+            HistoryFeed.Between(
+                link.Dialect,
+                place,
+                next,
+                since,
+                "run_id, at, type, step_id, coalesce(attempt, 0) AS attempt_number, data",
+                counted
             ),
+            link.Dialect.ByName(row => new CountedEntry(
+                row.Id("run_id"),
+                row.Time("at"),
+                row.Text("type"),
+                row.TextOrNull("step_id"),
+                row.Int("attempt_number"),
+                row.IsNull("data") ? Nothing : JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("data")) ?? Nothing
+            )),
             cancellationToken
         );
     }
@@ -99,11 +97,11 @@ internal sealed class FigureFeed(IProjectionLink link)
     private async Task CountAsync(IReadOnlyList<CountedEntry> entries, FigurePoints points, CancellationToken cancellationToken)
     {
         var facts = (await runs.SourcesAsync(Runs(entries), cancellationToken)).ToDictionary(run => run.RunId);
-        var undoers = await UndoersAsync(Runs(entries.Where(entry => entry.IsOfUndoing)), cancellationToken);
+        var compensators = await CompensatorsAsync(Runs(entries.Where(entry => entry.IsOfUndoing)), cancellationToken);
         var spent = await SpentAsync(Runs(entries.Where(entry => entry.IsAnswer)), cancellationToken);
         foreach (var entry in entries)
         {
-            // Retention removes runs that ended long ago: nobody asks for figures of then.
+            // Retention has deleted the run, which ended too long ago to matter for the statistics.
             if (!facts.TryGetValue(entry.RunId, out var run))
                 continue;
             if (entry.StepId is not { } step)
@@ -112,7 +110,7 @@ internal sealed class FigureFeed(IProjectionLink link)
                 continue;
             }
             var agentType = entry.IsOfUndoing
-                ? undoers.GetValueOrDefault((entry.RunId, step))
+                ? compensators.GetValueOrDefault((entry.RunId, step))
                 : run.Steps.FirstOrDefault(one => one.Id == step)?.AgentType;
             if (agentType is null)
                 continue;
@@ -132,16 +130,13 @@ internal sealed class FigureFeed(IProjectionLink link)
         }
     }
 
-    private async Task<IReadOnlyDictionary<(Guid, string), string>> UndoersAsync(Guid[] some, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyDictionary<(Guid, string), string>> CompensatorsAsync(Guid[] some, CancellationToken cancellationToken) =>
         some.Length == 0
             ? new Dictionary<(Guid, string), string>()
             : (
                 await link.QueryAsync(
-                    new Statement(
-                        $"SELECT run_id, step_id, undone_by FROM {sql.Table("coord_v1_plan_steps")} WHERE {sql.AnyOf("run_id", "@runs")} AND undone_by IS NOT NULL",
-                        ("runs", some, ColumnKind.Uuid)
-                    ),
-                    row => (Step: (sql.ReadGuid(row, 0), row.GetString(1)), AgentType: row.GetString(2)),
+                    $"SELECT run_id, step_id, undone_by FROM coordination.coord_v1_plan_steps WHERE run_id {some:in} AND undone_by IS NOT NULL",
+                    row => (Step: (row.Id("run_id"), row.Text("step_id")), AgentType: row.Text("undone_by")),
                     cancellationToken
                 )
             ).ToDictionary(step => step.Step, step => step.AgentType);
@@ -151,16 +146,15 @@ internal sealed class FigureFeed(IProjectionLink link)
             ? new Dictionary<(Guid, string, int), Spent>()
             : (
                 await link.QueryAsync(
-                    new Statement(
-                        "SELECT run_id, step_id, attempt, CAST(sum(coalesce(input_tokens, 0) + coalesce(output_tokens, 0)) AS bigint), "
-                            + $"CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint), {CostNotes.CountUnknown} FROM {sql.Table("effect_journal")} "
-                            + $"WHERE {sql.AnyOf("run_id", "@runs")} AND model IS NOT NULL GROUP BY run_id, step_id, attempt",
-                        ("runs", some, ColumnKind.Uuid)
-                    ),
+                    $"""
+                    SELECT run_id, step_id, attempt, CAST(sum(coalesce(input_tokens, 0) + coalesce(output_tokens, 0)) AS bigint) AS tokens,
+                      CAST(sum(coalesce(cost_micro_usd, 0)) AS bigint) AS micro_usd, {CountUnknown} AS unknown_calls
+                    FROM coordination.effect_journal WHERE run_id {some:in} AND model IS NOT NULL GROUP BY run_id, step_id, attempt
+                    """,
                     row =>
                         (
-                            Attempt: (sql.ReadGuid(row, 0), row.GetString(1), row.GetInt32(2)),
-                            Spent: new Spent(row.GetInt64(3), row.GetInt64(4), row.GetInt64(5))
+                            Attempt: (row.Id("run_id"), row.Text("step_id"), row.Int("attempt")),
+                            Spent: new Spent(row.Long("tokens"), row.Long("micro_usd"), row.Long("unknown_calls"))
                         ),
                     cancellationToken
                 )
@@ -187,34 +181,38 @@ internal sealed class FigureFeed(IProjectionLink link)
     ) =>
         (
             await link.QueryAsync(
-                new Statement(
-                    $"SELECT at, agent_type, figures FROM {sql.Table("monitor_figure")} WHERE span = @span AND at >= @from AND at <= @to",
-                    ("span", span, ColumnKind.Text),
-                    ("from", from, ColumnKind.Time),
-                    ("to", to, ColumnKind.Time)
-                ),
-                row => (Key: new FigureKey(span, sql.ReadTime(row, 0), row.GetString(1)), Figures: Figures.Read(row.GetString(2))),
+                $"SELECT at, agent_type, figures FROM coordination.monitor_figure WHERE span = {span} AND at >= {from} AND at <= {to}",
+                row => (Key: new FigureKey(span, row.Time("at"), row.Text("agent_type")), Figures: Figures.Read(row.Text("figures"))),
                 cancellationToken
             )
         ).ToDictionary(point => point.Key, point => point.Figures);
 
-    private Statement Put(FigureKey key, Figures figures) =>
-        new(
-            $"INSERT INTO {sql.Table("monitor_figure")} (span, at, agent_type, figures) VALUES (@span, @at, @agent_type, @figures) "
-                + "ON CONFLICT (span, at, agent_type) DO UPDATE SET figures = excluded.figures",
-            ("span", key.Span, ColumnKind.Text),
-            ("at", key.At, ColumnKind.Time),
-            ("agent_type", key.AgentType, ColumnKind.Text),
-            ("figures", figures.Write(), ColumnKind.Text)
+    private Statement Put(FigureKey key, Figures figures)
+    {
+        var json = figures.Write();
+        return Build(
+            $"""
+            INSERT INTO coordination.monitor_figure (span, at, agent_type, figures) VALUES ({key.Span}, {key.At}, {key.AgentType}, {json})
+            ON CONFLICT (span, at, agent_type) DO UPDATE SET figures = excluded.figures
+            """
         );
+    }
 
-    private Statement Move(FeedPlace to) =>
-        new(
-            $"INSERT INTO {sql.Table("monitor_figure_feed")} (name, position, since, changed_at) VALUES ('history', @position, @since, {sql.Now}) "
-                + "ON CONFLICT (name) DO UPDATE SET position = excluded.position, since = excluded.since, changed_at = excluded.changed_at",
-            ("position", to.ToString(), ColumnKind.Text),
-            ("since", since, ColumnKind.Time)
+    private Statement Move(FeedPlace to)
+    {
+        var position = to.ToString();
+        return Build(
+            $"""
+            INSERT INTO coordination.monitor_figure_feed (name, position, since, changed_at) VALUES ('history', {position}, {since}, {Sql.Now})
+            ON CONFLICT (name) DO UPDATE SET position = excluded.position, since = excluded.since, changed_at = excluded.changed_at
+            """
         );
+    }
+
+    private Statement Delete(string span, DateTimeOffset before) =>
+        Build($"DELETE FROM coordination.monitor_figure WHERE span = {span} AND at < {before}");
+
+    private Statement Build(Sql command) => command.For(link.Dialect);
 
     private static Guid[] Runs(IEnumerable<CountedEntry> entries) => [.. entries.Select(entry => entry.RunId).Distinct()];
 

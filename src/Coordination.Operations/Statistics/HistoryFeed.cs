@@ -6,36 +6,37 @@ namespace Coordination.Operations;
 internal static class HistoryFeed
 {
     /// <summary>The column that a <see cref="FeedPlace"/> refers to.</summary>
-    public static string Column(SqlDialect sql) => sql.IsEmbedded ? "rowid" : "tx";
+    public static string Column(SqlDialect dialect) => dialect.IsSqlite ? "rowid" : "tx";
 
     /// <summary>Returns the current end of the history, and the database's time.</summary>
     public static async Task<(FeedPlace Place, DateTimeOffset At)> EndAsync(IQueries queries, CancellationToken cancellationToken)
     {
-        var sql = queries.Dialect;
-        var end = new Statement(
-            sql.IsEmbedded
-                ? $"SELECT n || ':' || n || ':', {sql.Now} FROM (SELECT coalesce(max(rowid), 0) + 1 AS n FROM run_history)"
-                : $"SELECT pg_current_snapshot()::text, {sql.Now}"
-        );
-        return (await queries.QueryAsync(end, row => (FeedPlace.Parse(row.GetString(0)), sql.ReadTime(row, 1)), cancellationToken))[0];
+        var end = queries.Dialect.IsSqlite
+            ? (Sql)
+                $"SELECT n || ':' || n || ':' AS history_end, {Sql.Now} AS read_at FROM (SELECT coalesce(max(rowid), 0) + 1 AS n FROM run_history)"
+            : (Sql)$"SELECT pg_current_snapshot()::text AS history_end, {Sql.Now} AS read_at";
+        return (await queries.QueryAsync(end, row => (FeedPlace.Parse(row.Text("history_end")), row.Time("read_at")), cancellationToken))[
+            0
+        ];
     }
 
     /// <summary>Selects the entries that were committed between two positions, meet a condition and are no older than <paramref name="since"/>.</summary>
-    public static Statement Between(SqlDialect sql, FeedPlace from, FeedPlace to, DateTimeOffset since, string columns, string condition)
+    public static Statement Between(
+        SqlDialect dialect,
+        FeedPlace from,
+        FeedPlace to,
+        DateTimeOffset since,
+        string columns,
+        string condition
+    )
     {
-        var column = Column(sql);
-        return new Statement(
-            // Entries from before the beginning can have new numbers after a restore.
-            $"""
-            SELECT {columns} FROM {sql.Table("run_history")}
-            WHERE ({column} >= @end OR {sql.AnyOf(column, "@open")}) AND {column} < @next AND NOT ({sql.AnyOf(column, "@still")})
-              AND {condition} AND at >= @since
-            """,
-            ("end", from.End, ColumnKind.Int64),
-            ("open", from.Open, ColumnKind.Int64),
-            ("next", to.End, ColumnKind.Int64),
-            ("still", to.Open, ColumnKind.Int64),
-            ("since", since, ColumnKind.Time)
-        );
+        var (position, selected, matches) = (Sql.Raw(Column(dialect)), Sql.Raw(columns), Sql.Raw(condition));
+        // After a restore, entries from before the beginning can have new positions.
+        Sql query = $"""
+            SELECT {selected} FROM coordination.run_history
+            WHERE ({position} >= {from.End} OR {position} {from.Open:in}) AND {position} < {to.End} AND NOT ({position} {to.Open:in})
+              AND {matches} AND at >= {since}
+            """;
+        return query.For(dialect);
     }
 }

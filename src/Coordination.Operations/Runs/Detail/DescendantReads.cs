@@ -19,8 +19,6 @@ internal sealed class DescendantReads(Reads reads)
     private const int MaxRuns = 200;
     private const int MaxLevels = 5;
 
-    private readonly SqlDialect sql = reads.Dialect;
-
     public async Task<Descendants> OfAsync(RunFile file, CancellationToken cancellationToken)
     {
         var rows = new List<Descendant>();
@@ -35,40 +33,26 @@ internal sealed class DescendantReads(Reads reads)
         return new Descendants(rows);
     }
 
-    private Task<IReadOnlyList<Descendant>> LevelAsync(RunFile file, Guid[] parents, int limit, CancellationToken cancellationToken)
+    private Task<IReadOnlyList<Descendant>> LevelAsync(RunFile file, Guid[] parents, int count, CancellationToken cancellationToken)
     {
-        var (children, moment) = (sql.Table("coord_v1_children"), file.Moment);
-        var known = $"tenant = @tenant{(moment is null ? "" : " AND accepted_at <= @moment")}";
+        var (moment, limit) = (file.Moment, Sql.Raw($"{count}"));
+        var until = Sql.If(moment is not null, $" AND accepted_at <= {moment}");
+        Sql known = $"tenant = {file.Run.Tenant}{until}";
+        var cost = Sql.Of(dialect => moment is null ? BudgetStore.CostOfRun(dialect, "listed.run_id") : "NULL");
         return reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT parent_run_id, run_id, parent_step_id, call, name, status, accepted_at, ended_at,
-                  (SELECT count(*) FROM {children} WHERE parent_run_id = listed.run_id AND {known}),
-                  {(moment is null ? BudgetStore.CostOfRun(sql, "listed.run_id") : "NULL")}
-                FROM (SELECT * FROM {children} WHERE {sql.AnyOf("parent_run_id", "@parents")} AND {known}
-                  ORDER BY accepted_at, run_id LIMIT {limit}) AS listed
-                ORDER BY accepted_at, run_id
-                """,
-                [
-                    ("parents", parents, ColumnKind.Uuid),
-                    ("tenant", file.Run.Tenant, ColumnKind.Text),
-                    .. moment is null ? Array.Empty<StatementParameter>() : [("moment", moment, ColumnKind.Time)],
-                ]
+            $"""
+            SELECT parent_run_id, run_id, parent_step_id, call, name, status, accepted_at, ended_at,
+              (SELECT count(*) FROM coordination.coord_v1_children WHERE parent_run_id = listed.run_id AND {known}) AS children, {cost} AS costs
+            FROM (SELECT * FROM coordination.coord_v1_children WHERE parent_run_id {parents:in} AND {known}
+              ORDER BY accepted_at, run_id LIMIT {limit}) AS listed
+            ORDER BY accepted_at, run_id
+            """,
+            row => new Descendant(
+                row.Id("parent_run_id"),
+                RunTreeReads.ReadChild(row, moment),
+                row.Long("children"),
+                moment is null ? RunCost.Parse(row.TextOrNull("costs")).Total : null
             ),
-            row =>
-            {
-                var ended = sql.Time(row, 7);
-                var run = new ChildView(
-                    sql.ReadGuid(row, 1),
-                    row.GetString(2),
-                    row.Text(3),
-                    row.GetString(4),
-                    RunTreeReads.Status(row.GetString(5), ended, moment),
-                    sql.ReadTime(row, 6),
-                    ended > moment ? null : ended
-                );
-                return new Descendant(sql.ReadGuid(row, 0), run, row.GetInt64(8), moment is null ? RunCost.Parse(row.Text(9)).Total : null);
-            },
             cancellationToken
         );
     }

@@ -19,22 +19,26 @@ internal static class RerunLinkReads
     /// <summary>Returns null if the run is no rerun and has none.</summary>
     public static async Task<RerunLinks?> FindAsync(Reads reads, Guid runId, CancellationToken cancellationToken)
     {
-        var sql = reads.Dialect;
-        var (reruns, runs) = (sql.Table("run_rerun"), sql.Table("run"));
-        StatementParameter id = ("run", runId, ColumnKind.Uuid);
+        var limit = Sql.Raw($"{RerunRules.MaxReruns + 1}");
         var links = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT l.source_run_id, lower(r.status), l.from_step, l.requested_by, 0 AS is_rerun, r.accepted_at
-                FROM {reruns} l LEFT JOIN {runs} r ON r.run_id = l.source_run_id WHERE l.run_id = @run
-                UNION ALL
-                SELECT l.run_id, lower(r.status), l.from_step, l.requested_by, 1, r.accepted_at
-                FROM {reruns} l JOIN {runs} r ON r.run_id = l.run_id WHERE l.source_run_id = @run
-                ORDER BY 5, 6 LIMIT {RerunRules.MaxReruns + 1}
-                """,
-                id
-            ),
-            row => (Link: new RerunLink(sql.ReadGuid(row, 0), row.Text(1), row.Text(2), row.GetString(3)), IsRerun: row.GetInt32(4) == 1),
+            $"""
+            SELECT l.source_run_id AS other_run_id, lower(r.status) AS status, l.from_step, l.requested_by, 0 AS is_rerun, r.accepted_at AS accepted_at
+            FROM coordination.run_rerun l LEFT JOIN coordination.run r ON r.run_id = l.source_run_id WHERE l.run_id = {runId}
+            UNION ALL
+            SELECT l.run_id, lower(r.status), l.from_step, l.requested_by, 1, r.accepted_at
+            FROM coordination.run_rerun l JOIN coordination.run r ON r.run_id = l.run_id WHERE l.source_run_id = {runId}
+            ORDER BY is_rerun, accepted_at LIMIT {limit}
+            """,
+            row =>
+                (
+                    Link: new RerunLink(
+                        row.Id("other_run_id"),
+                        row.TextOrNull("status"),
+                        row.TextOrNull("from_step"),
+                        row.Text("requested_by")
+                    ),
+                    IsRerun: row.Int("is_rerun") == 1
+                ),
             cancellationToken
         );
         if (links.Count == 0)
@@ -43,8 +47,8 @@ internal static class RerunLinkReads
         var steps = source?.FromStep is null
             ? []
             : await reads.QueryAsync(
-                new Statement($"SELECT steps FROM {runs} WHERE run_id = @run", id),
-                row => JsonSerializer.Deserialize(row.GetString(0), RunJson.Default.ImmutableArrayStepState),
+                $"SELECT steps FROM coordination.run WHERE run_id = {runId}",
+                row => JsonSerializer.Deserialize(row.Text("steps"), RunJson.Default.ImmutableArrayStepState),
                 cancellationToken
             );
         return new RerunLinks(

@@ -1,19 +1,17 @@
-using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads the ballots of a run, as they are or were.</summary>
+/// <summary>Reads the ballots of a run, now or at an earlier moment.</summary>
 internal sealed class RunBallotReads(Reads reads, BallotReads ballots)
 {
-    private const int MostBallots = 100;
-    private readonly SqlDialect sql = reads.Dialect;
+    private const int MaxBallots = 100;
 
     public async Task<IReadOnlyList<BallotSummary>> BallotsAsync(RunFile file, CancellationToken cancellationToken)
     {
-        // Ballots have no index by run: the history knows which there were.
+        // Ballots have no index by run, so their ids come from the history.
         var found = new List<BallotSummary>();
-        foreach (var id in RunBallots.Of(file.History).Take(MostBallots))
+        foreach (var id in RunBallots.Of(file.History).Take(MaxBallots))
         {
             if (await ballots.FindAsync(id, cancellationToken) is { } ballot)
                 found.Add(ballot);
@@ -28,19 +26,18 @@ internal sealed class RunBallotReads(Reads reads, BallotReads ballots)
         return [.. found.Select(ballot => BallotThen.Of(ballot, [.. then[ballot.BallotId]]))];
     }
 
-    /// <summary>Lines of the ballots' records: empty while they are sealed. Those after the moment of the file are in it.</summary>
+    /// <summary>Returns the entries of the ballots' records, including those after the file's moment. A sealed ballot has none.</summary>
     public Task<IReadOnlyList<(Guid BallotId, BallotRecord Record)>> RecordsAsync(RunFile file, CancellationToken cancellationToken)
     {
         Guid[] ids = [.. RunBallots.Of(file.History)];
         return ids.Length == 0
             ? Task.FromResult<IReadOnlyList<(Guid, BallotRecord)>>([])
             : reads.QueryAsync(
-                new Statement(
-                    $"SELECT ballot_id, line FROM {sql.Table("coord_v1_ballot_record")} WHERE {sql.AnyOf("ballot_id", "@ballots")} "
-                        + "AND kind IN ('vote', 'answer', 'debate', 'people', 'cancelled', 'decided') ORDER BY ballot_id, seq LIMIT 2000",
-                    ("ballots", ids, ColumnKind.Uuid)
-                ),
-                row => (sql.ReadGuid(row, 0), BallotRecord.Parse(row.GetString(1))),
+                $"""
+                SELECT ballot_id, line FROM coordination.coord_v1_ballot_record
+                WHERE ballot_id {ids:in} AND kind IN ('vote', 'answer', 'debate', 'people', 'cancelled', 'decided') ORDER BY ballot_id, seq LIMIT 2000
+                """,
+                row => (row.Id("ballot_id"), BallotRecord.Parse(row.Text("line"))),
                 cancellationToken
             );
     }

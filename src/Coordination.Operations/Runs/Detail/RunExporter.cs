@@ -13,7 +13,6 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 {
     private const int JournalPage = 100;
 
-    private readonly SqlDialect sql = reads.Dialect;
     private readonly JournalReader journal = new(units);
     private readonly BodyReader bodies = reads.Bodies;
 
@@ -41,8 +40,8 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
     private async Task<Guid?> RootAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.QueryAsync(
-            new Statement($"SELECT root_run_id FROM {sql.Table("coord_v1_children")} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
-            row => sql.ReadGuid(row, 0),
+            $"SELECT root_run_id FROM coordination.coord_v1_children WHERE run_id = {runId}",
+            row => row.Id("root_run_id"),
             cancellationToken
         )
             is [var root]
@@ -51,18 +50,15 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
     private async Task<RunState> StateAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.FindAsync(
-            new Statement(
-                $"SELECT plan, steps, content, status FROM {sql.Table("run")} WHERE run_id = @run",
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"SELECT plan, steps, content, status FROM coordination.run WHERE run_id = {runId}",
             row =>
                 new RunSaga
                 {
                     CorrelationId = runId,
-                    Plan = row.GetString(0),
-                    Steps = row.GetString(1),
-                    Content = row.Text(2),
-                    Status = row.GetString(3),
+                    Plan = row.Text("plan"),
+                    Steps = row.Text("steps"),
+                    Content = row.TextOrNull("content"),
+                    Status = row.Text("status"),
                 }.Load(),
             cancellationToken
         ) ?? throw Refusal.NotFound($"There is no run {runId}.");
@@ -126,13 +122,8 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 version == 0
                     ? null
                     : await reads.FindAsync(
-                        new Statement(
-                            $"SELECT value FROM {sql.Table("coord_v1_records")} WHERE tenant = @tenant AND name = @name AND version = @version",
-                            ("tenant", tenant, ColumnKind.Text),
-                            ("name", name, ColumnKind.Text),
-                            ("version", version, ColumnKind.Int64)
-                        ),
-                        row => row.GetString(0),
+                        $"SELECT value FROM coordination.coord_v1_records WHERE tenant = {tenant} AND name = {name} AND version = {version}",
+                        row => row.Text("value"),
                         cancellationToken
                     ) ?? throw new BodyFault($"retention has removed version {version} of the record {LockNames.Quoted(name)}");
             records.Add(new SharedRecordRecording(name, version, value));
@@ -150,13 +141,11 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     )
     {
         var found = await reads.QueryAsync(
-            new Statement(
-                $"SELECT run_id, call, accepted_at FROM {sql.Table("coord_v1_children")} "
-                    + "WHERE parent_run_id = @run AND parent_step_id = @step AND call IS NOT NULL ORDER BY accepted_at, run_id",
-                ("run", runId, ColumnKind.Uuid),
-                ("step", stepId, ColumnKind.Text)
-            ),
-            row => (Id: sql.ReadGuid(row, 0), Name: row.GetString(1), At: sql.ReadTime(row, 2)),
+            $"""
+            SELECT run_id, call, accepted_at FROM coordination.coord_v1_children
+            WHERE parent_run_id = {runId} AND parent_step_id = {stepId} AND call IS NOT NULL ORDER BY accepted_at, run_id
+            """,
+            row => (Id: row.Id("run_id"), Name: row.Text("call"), At: row.Time("accepted_at")),
             cancellationToken
         );
         var children = new List<ChildRecording>();
@@ -179,19 +168,14 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     private async Task<List<JournalRecording>> JournalAsync(Guid runId, string stepId, Size size, CancellationToken cancellationToken)
     {
         var lines = new List<JournalRecording>();
+        var (columns, limit) = (Sql.Raw(JournalReader.Columns), Sql.Raw($"{JournalPage}"));
         for (var (after, count) = (0L, JournalPage); count == JournalPage; )
         {
-            var page = await reads.QueryAsync(
-                new Statement(
-                    $"SELECT {JournalReader.Columns} FROM {sql.Table("effect_journal")} "
-                        + $"WHERE run_id = @run AND step_id = @step AND NOT compensating AND seq > @after ORDER BY seq LIMIT {JournalPage}",
-                    ("run", runId, ColumnKind.Uuid),
-                    ("step", stepId, ColumnKind.Text),
-                    ("after", after, ColumnKind.Int64)
-                ),
-                journal.Read,
-                cancellationToken
-            );
+            Sql query = $"""
+                SELECT {columns} FROM coordination.effect_journal
+                WHERE run_id = {runId} AND step_id = {stepId} AND NOT compensating AND seq > {after} ORDER BY seq LIMIT {limit}
+                """;
+            var page = await reads.QueryAsync(query.For(reads.Dialect), journal.Read, cancellationToken);
             foreach (var record in page)
             {
                 var line = JournalRecording.Of(record with { Result = await ResultAsync(record, cancellationToken) });
@@ -213,7 +197,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     private async Task<string> WholeAsync(Guid runId, JsonElement value, string name, CancellationToken cancellationToken) =>
         TextOf(await bodies.WholeAsync(runId, value, name, cancellationToken));
 
-    /// <summary>Spells a value as the message to the worker did.</summary>
+    /// <summary>Serializes a value exactly as in the message to the worker.</summary>
     private static string TextOf(JsonElement value) => Encoding.UTF8.GetString(PlainJson.Text(value.WriteTo));
 
     /// <summary>Ends an export as soon as it is too large.</summary>

@@ -9,63 +9,62 @@ namespace Coordination.Operations;
 /// <summary>Reads what a run's page shows, by the run's key through the stable views.</summary>
 internal sealed class RunPageReads(Reads reads, RunListReads list)
 {
-    private const int MostEntries = 20_000;
-    private const int MostBodies = 100;
-    private readonly SqlDialect sql = reads.Dialect;
-    private readonly ProjectionReads sources = new(reads, reads.IsPostgres);
+    private const int MaxEntries = 20_000;
+    private const int MaxBodies = 100;
+    private const long MaxStoredBytes = 1024 * 1024;
+    private readonly ProjectionReads sources = new(reads);
     private readonly BodyReader bodies = reads.Bodies;
 
     public MarkReads Marks { get; } = new(reads);
 
-    /// <summary>The run, or the run a submission joined.</summary>
-    /// <exception cref="Refusal">There is none.</exception>
+    /// <summary>Reads a run. For a submission that joined a run, it reads that run.</summary>
+    /// <exception cref="Refusal">There is no such run.</exception>
     public async Task<RunFile> FileAsync(Guid asked, CancellationToken cancellationToken)
     {
         var found = await reads.QueryAsync(
-            new Statement(
-                "SELECT run_id, tenant, name, status, reason, requester, business_scope, accepted_at, deadline_at, ended_at, failed_step, compensated, "
-                    + $"transaction_id, joined_run_id, priority, fairness_key, locks FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run",
-                ("run", asked, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT run_id, tenant, name, status, reason, requester, business_scope, accepted_at, deadline_at, ended_at, failed_step, compensated,
+              transaction_id, joined_run_id, priority, fairness_key, locks
+            FROM coordination.coord_v1_runs WHERE run_id = {asked}
+            """,
             row =>
                 (
                     Run: new RunRow(
-                        sql.Id(row, 13) ?? sql.ReadGuid(row, 0),
-                        row.GetString(1),
-                        row.GetString(2),
-                        row.GetString(3),
-                        row.Text(4),
-                        row.GetString(5),
-                        row.Text(6),
-                        sql.ReadTime(row, 7),
-                        sql.Time(row, 8),
-                        sql.Time(row, 9),
-                        row.Text(10),
-                        row.Texts(11),
-                        sql.ReadGuid(row, 12)
+                        row.IdOrNull("joined_run_id") ?? row.Id("run_id"),
+                        row.Text("tenant"),
+                        row.Text("name"),
+                        row.Text("status"),
+                        row.TextOrNull("reason"),
+                        row.Text("requester"),
+                        row.TextOrNull("business_scope"),
+                        row.Time("accepted_at"),
+                        row.TimeOrNull("deadline_at"),
+                        row.TimeOrNull("ended_at"),
+                        row.TextOrNull("failed_step"),
+                        row.Texts("compensated"),
+                        row.Id("transaction_id")
                     )
                     {
-                        Priority = row.GetString(14),
-                        FairnessKey = row.Text(15),
-                        Locks = row.Texts(16),
+                        Priority = row.Text("priority"),
+                        FairnessKey = row.TextOrNull("fairness_key"),
+                        Locks = row.Texts("locks"),
                     },
-                    Joined: row.IsDBNull(13) ? (Guid?)null : asked
+                    Joined: row.IsNull("joined_run_id") ? (Guid?)null : asked
                 ),
             cancellationToken
         );
         if (found is not [var (run, joined), ..])
             throw await MissingAsync(asked, cancellationToken);
-        var id = new StatementParameter("run", run.RunId, ColumnKind.Uuid);
         return new RunFile(
             run,
             joined,
-            await PlanAsync(id, cancellationToken),
-            await StepsAsync(id, cancellationToken),
-            await HistoryAsync(id, cancellationToken)
+            await PlanAsync(run.RunId, cancellationToken),
+            await StepsAsync(run.RunId, cancellationToken),
+            await HistoryAsync(run.RunId, cancellationToken)
         );
     }
 
-    /// <summary>The run as the list shows it, and its trace. Made now, but for whether it is stuck, which the list has found out.</summary>
+    /// <summary>Computes a run's current summary, and returns it with the trace id. Only the stuck reason and the version come from the list.</summary>
     public async Task<(RunSummary Run, string? TraceId)> SummaryAsync(Guid runId, CancellationToken cancellationToken)
     {
         var source = await sources.SourcesAsync([runId], cancellationToken);
@@ -83,44 +82,42 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         );
         summary = summary with { Marks = (await Marks.OfAsync([runId], cancellationToken)).GetValueOrDefault(runId) };
         // Unlike the list, the page includes calls that no host has settled yet.
+        var expression = BudgetStore.CostOfRun(reads.Dialect, "@run");
         var cost = await reads.QueryAsync(
-            new Statement($"SELECT {BudgetStore.CostOfRun(sql, "@run")}", ("run", runId, ColumnKind.Uuid)),
-            row => RunCost.Parse(row.Text(0)),
+            new Statement($"SELECT {expression} AS costs", ("run", runId, ColumnKind.Uuid)),
+            reads.Dialect.ByName(row => RunCost.Parse(row.TextOrNull("costs"))),
             cancellationToken
         );
         return ((await list.WithWaitsAsync([summary.With(cost[0])], cancellationToken))[0], run.TraceId);
     }
 
-    public async Task<(long Input, long Output, Spend Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken) =>
-        (
-            await reads.QueryAsync(
-                new Statement(
-                    "SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint), CAST(coalesce(sum(output_tokens), 0) AS bigint), CAST(coalesce(sum(cost_micro_usd), 0) AS bigint), "
-                        + $"count(*), {CostNotes.CountUnknown} FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND model IS NOT NULL"
-                        + (file.Moment is null ? "" : " AND at <= @until"),
-                    [("run", file.Run.RunId, ColumnKind.Uuid), .. Until(file)]
-                ),
-                row =>
-                    (
-                        row.GetInt64(0),
-                        row.GetInt64(1),
-                        new Spend(row.GetInt64(2), row.GetInt64(0) + row.GetInt64(1), row.GetInt64(3), row.GetInt64(4), 0)
-                    ),
-                cancellationToken
-            )
-        )[0];
+    public async Task<(long Input, long Output, Spend Cost)> SpentAsync(RunFile file, CancellationToken cancellationToken)
+    {
+        var (unknown, until) = (Sql.Raw(CostNotes.CountUnknown), Until(file, $"at"));
+        var totals = await reads.QueryAsync(
+            $"""
+            SELECT CAST(coalesce(sum(input_tokens), 0) AS bigint) AS input_tokens, CAST(coalesce(sum(output_tokens), 0) AS bigint) AS output_tokens,
+              CAST(coalesce(sum(cost_micro_usd), 0) AS bigint) AS micro_usd, count(*) AS calls, {unknown} AS unknown_calls
+            FROM coordination.coord_v1_journal WHERE run_id = {file.Run.RunId} AND model IS NOT NULL{until}
+            """,
+            row =>
+            {
+                var (input, output) = (row.Long("input_tokens"), row.Long("output_tokens"));
+                return (input, output, new Spend(row.Long("micro_usd"), input + output, row.Long("calls"), row.Long("unknown_calls"), 0));
+            },
+            cancellationToken
+        );
+        return totals[0];
+    }
 
-    /// <summary>The open questions, by step. Their text is for everybody; what agents and people gave is not read.</summary>
+    /// <summary>Returns the open questions by step. Every viewer may see them; no other payload is read.</summary>
     public async Task<IReadOnlyDictionary<string, QuestionView>> QuestionsAsync(RunFile file, CancellationToken cancellationToken)
     {
         if (!file.Steps.Any(step => step.QuestionId is not null))
             return new Dictionary<string, QuestionView>(StringComparer.Ordinal);
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, body FROM {sql.Table("coord_v1_payloads")} WHERE run_id = @run AND kind = 'question'",
-                ("run", file.Run.RunId, ColumnKind.Uuid)
-            ),
-            row => (StepId: row.GetString(0), Body: row.Json(1)),
+            $"SELECT step_id, body FROM coordination.coord_v1_payloads WHERE run_id = {file.Run.RunId} AND kind = 'question'",
+            row => (StepId: row.Text("step_id"), Body: row.JsonOrNull("body")),
             cancellationToken
         );
         var irreversible = file.Steps.Any(step => step.QuestionId is { } question && Questions.EffectOf(question) is not null)
@@ -145,20 +142,17 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     private async Task<HashSet<string>> IrreversibleAsync(Guid runId, CancellationToken cancellationToken) =>
         [
             .. await reads.QueryAsync(
-                new Statement(
-                    $"SELECT effect_key FROM {sql.Table("coord_v1_effects")} WHERE run_id = @run AND class = 'irreversible'",
-                    ("run", runId, ColumnKind.Uuid)
-                ),
-                row => row.GetString(0),
+                $"SELECT effect_key FROM coordination.coord_v1_effects WHERE run_id = {runId} AND class = 'irreversible'",
+                row => row.Text("effect_key"),
                 cancellationToken
             ),
         ];
 
-    /// <param name="file">Whose.</param>
-    /// <param name="after">Lines behind this one.</param>
-    /// <param name="limit">So many at most.</param>
-    /// <param name="cancellationToken">Gives it up.</param>
-    /// <param name="step">Those of one step; null: of all.</param>
+    /// <param name="file">The run.</param>
+    /// <param name="after">The number of the last record of the previous page.</param>
+    /// <param name="limit">The maximum number of records.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <param name="step">The step to include, or null for all.</param>
     /// <param name="withHistory">Includes the records that only a replay reads.</param>
     public Task<IReadOnlyList<JournalRow>> JournalAsync(
         RunFile file,
@@ -167,81 +161,74 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         CancellationToken cancellationToken,
         string? step = null,
         bool withHistory = false
-    ) =>
-        reads.QueryAsync(
-            new Statement(
-                "SELECT seq, at, kind, step_id, compensating, attempt, worker, tool, class, effect_key, status, code, detail, model, input_tokens, output_tokens, "
-                    + $"cost_micro_usd, duration_ms, trace_id FROM {sql.Table("coord_v1_journal")} WHERE run_id = @run AND seq > @after{(file.Moment is null ? "" : " AND at <= @until")}{(step is null ? "" : " AND step_id = @step")} "
-                    + (withHistory ? "" : $"AND {StepActivity.IsNotHistory} ")
-                    + "ORDER BY seq LIMIT @limit",
-                [
-                    ("run", file.Run.RunId, ColumnKind.Uuid),
-                    ("after", after, ColumnKind.Int64),
-                    ("limit", (long)limit, ColumnKind.Int64),
-                    .. Until(file),
-                    .. step is null ? (StatementParameter[])[] : [("step", step, ColumnKind.Text)],
-                ]
-            ),
+    )
+    {
+        var (until, ofStep) = (Until(file, $"at"), Sql.If(step is not null, $" AND step_id = {step}"));
+        var notHistory = Sql.If(!withHistory, $" AND {StepActivity.IsNotHistory}");
+        return reads.QueryAsync(
+            $"""
+            SELECT seq, at, kind, step_id, compensating, attempt, worker, tool, class, effect_key, status, code, detail, model, input_tokens,
+              output_tokens, cost_micro_usd, duration_ms, trace_id
+            FROM coordination.coord_v1_journal WHERE run_id = {file.Run.RunId} AND seq > {after}{until}{ofStep}{notHistory}
+            ORDER BY seq LIMIT {limit}
+            """,
             row => new JournalRow(
-                row.GetInt64(0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.GetString(3),
-                row.GetBoolean(4),
-                row.GetInt32(5),
-                row.GetString(6),
-                row.Text(7),
-                row.Text(8),
-                row.Text(9),
-                row.Text(10),
-                row.Text(11),
-                row.Text(12),
-                row.Text(13),
-                row.Long(14),
-                row.Long(15),
-                row.Long(16),
-                row.Long(17),
-                row.Text(18)
+                row.Long("seq"),
+                row.Time("at"),
+                row.Text("kind"),
+                row.Text("step_id"),
+                row.Bool("compensating"),
+                row.Int("attempt"),
+                row.Text("worker"),
+                row.TextOrNull("tool"),
+                row.TextOrNull("class"),
+                row.TextOrNull("effect_key"),
+                row.TextOrNull("status"),
+                row.TextOrNull("code"),
+                row.TextOrNull("detail"),
+                row.TextOrNull("model"),
+                row.LongOrNull("input_tokens"),
+                row.LongOrNull("output_tokens"),
+                row.LongOrNull("cost_micro_usd"),
+                row.LongOrNull("duration_ms"),
+                row.TextOrNull("trace_id")
             ),
             cancellationToken
         );
+    }
 
     public Task<IReadOnlyList<ClaimRow>> ClaimsAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, attempt, agent_type, owner, epoch, crashes, claimed_at, expires_at, expires_at < (SELECT {sql.Now}) "
-                    + $"FROM {sql.Table("coord_v1_claims")} WHERE run_id = @run AND state = 'open' ORDER BY claimed_at LIMIT 500",
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT step_id, attempt, agent_type, owner, epoch, crashes, claimed_at, expires_at, expires_at < (SELECT {Sql.Now}) AS is_expired
+            FROM coordination.coord_v1_claims WHERE run_id = {runId} AND state = 'open' ORDER BY claimed_at LIMIT 500
+            """,
             row => new ClaimRow(
-                row.GetString(0),
-                row.GetInt32(1),
-                row.GetString(2),
-                row.Text(3),
-                row.GetInt64(4),
-                row.GetInt32(5),
-                sql.ReadTime(row, 6),
-                sql.ReadTime(row, 7),
-                row.GetBoolean(8)
+                row.Text("step_id"),
+                row.Int("attempt"),
+                row.Text("agent_type"),
+                row.TextOrNull("owner"),
+                row.Long("epoch"),
+                row.Int("crashes"),
+                row.Time("claimed_at"),
+                row.Time("expires_at"),
+                row.Bool("is_expired")
             ),
             cancellationToken
         );
 
-    /// <summary>What steps were given and gave. What is stored beside the run is put in its place as far as a page bears it; of the rest the size is told.</summary>
+    /// <summary>Returns the steps' payloads. Externally stored values are loaded up to a total size; for the rest, only the size is returned.</summary>
     public async Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken)
     {
         var found = await reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, kind, name, body FROM {sql.Table("coord_v1_payloads")} WHERE run_id = @run AND kind <> 'question' ORDER BY step_id, kind",
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => new BodyRow(row.GetString(0), row.GetString(1), row.Text(2), row.Text(3)),
+            $"SELECT step_id, kind, name, body FROM coordination.coord_v1_payloads WHERE run_id = {runId} AND kind <> 'question' ORDER BY step_id, kind",
+            row => new BodyRow(row.Text("step_id"), row.Text("kind"), row.TextOrNull("name"), row.TextOrNull("body")),
             cancellationToken
         );
-        var (rows, room) = (new List<BodyRow>(found.Count), MostStoredBytes);
+        var (rows, room) = (new List<BodyRow>(found.Count), MaxStoredBytes);
         foreach (var row in found)
         {
-            // What people answer is never stored elsewhere, whatever it looks like.
+            // Human answers are never stored externally, whatever they look like.
             var body = row is { Kind: not "answer", Body: { } text } ? JsonSerializer.Deserialize<JsonElement>(text) : default;
             var bytes = BodyReference.IsIn(body) ? BodyReference.WholeSizeOf(body) : (long?)null;
             var whole = bytes <= room ? await WholeAsync(runId, body, row.Kind, cancellationToken) : null;
@@ -259,50 +246,51 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         }
         catch (BodyFault)
         {
-            // Shown as it is stored: a page is no place to mend it.
+            // The page shows the stored reference instead.
             return null;
         }
     }
 
-    private const long MostStoredBytes = 1024 * 1024;
-
-    /// <summary>Who had the attempts of a step, as long as it is known.</summary>
-    public Task<IReadOnlyList<StepWorker>> WorkersAsync(RunFile file, string step, CancellationToken cancellationToken) =>
-        reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT attempt, compensating, owner, crashes, claimed_at FROM {sql.Table("coord_v1_claims")}
-                WHERE run_id = @run AND step_id = @step AND owner IS NOT NULL{(file.Moment is null ? "" : " AND claimed_at <= @until")}
-                ORDER BY claimed_at LIMIT {MostBodies}
-                """,
-                [("run", file.Run.RunId, ColumnKind.Uuid), ("step", step, ColumnKind.Text), .. Until(file)]
+    /// <summary>Returns the workers of a step's attempts, while their claims are retained.</summary>
+    public Task<IReadOnlyList<StepWorker>> WorkersAsync(RunFile file, string step, CancellationToken cancellationToken)
+    {
+        var (until, limit) = (Until(file, $"claimed_at"), Sql.Raw($"{MaxBodies}"));
+        return reads.QueryAsync(
+            $"""
+            SELECT attempt, compensating, owner, crashes, claimed_at FROM coordination.coord_v1_claims
+            WHERE run_id = {file.Run.RunId} AND step_id = {step} AND owner IS NOT NULL{until} ORDER BY claimed_at LIMIT {limit}
+            """,
+            row => new StepWorker(
+                row.Int("attempt"),
+                row.Bool("compensating"),
+                row.Text("owner"),
+                row.Int("crashes"),
+                row.Time("claimed_at")
             ),
-            row => new StepWorker(row.GetInt32(0), row.GetBoolean(1), row.GetString(2), row.GetInt32(3), sql.ReadTime(row, 4)),
             cancellationToken
         );
+    }
 
-    /// <summary>What the calls of a step were given and returned, the last hundred of them.</summary>
+    /// <summary>Returns the arguments and results of a step's last hundred calls.</summary>
     public async Task<IReadOnlyList<CallContents>> CallBodiesAsync(RunFile file, string step, CancellationToken cancellationToken)
     {
-        var until = file.Moment is null ? "" : " AND j.at <= @until";
+        var (until, maxBytes, limit) = (Until(file, $"j.at"), Sql.Raw($"{CallBodies.Most}"), Sql.Raw($"{MaxBodies}"));
         var found = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT seq, CASE WHEN length(args) <= {CallBodies.Most} THEN args END, CASE WHEN length(result) <= {CallBodies.Most} THEN result END,
-                    CAST(coalesce(length(args), 0) + coalesce(length(result), 0) AS bigint)
-                FROM (SELECT j.seq, b.args, {StepActivity.ResultWithoutHistory} AS result
-                  FROM {sql.Table("coord_v1_journal")} j JOIN {sql.Table("monitor_journal_body")} b ON b.run_id = j.run_id AND b.seq = j.seq
-                  WHERE j.run_id = @run AND j.step_id = @step{until} AND {StepActivity.IsNotHistory}) AS records
-                WHERE length(args) > 0 OR result IS NOT NULL
-                ORDER BY seq DESC LIMIT {MostBodies}
-                """,
-                [("run", file.Run.RunId, ColumnKind.Uuid), ("step", step, ColumnKind.Text), .. Until(file)]
-            ),
+            $"""
+            SELECT seq, CASE WHEN length(args) <= {maxBytes} THEN args END AS shown_args,
+              CASE WHEN length(result) <= {maxBytes} THEN result END AS shown_result,
+              CAST(coalesce(length(args), 0) + coalesce(length(result), 0) AS bigint) AS bytes
+            FROM (SELECT j.seq, b.args, {StepActivity.ResultWithoutHistory} AS result
+              FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
+              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {StepActivity.IsNotHistory}) AS records
+            WHERE length(args) > 0 OR result IS NOT NULL
+            ORDER BY seq DESC LIMIT {limit}
+            """,
             row => new CallContents(
-                row.GetInt64(0),
-                CallBodies.Of(row.IsDBNull(1) ? null : row.GetFieldValue<byte[]>(1)),
-                CallBodies.Of(row.IsDBNull(2) ? null : row.GetFieldValue<byte[]>(2)),
-                row.GetInt64(3)
+                row.Long("seq"),
+                CallBodies.Of(row.BytesOrNull("shown_args")),
+                CallBodies.Of(row.BytesOrNull("shown_result")),
+                row.Long("bytes")
             ),
             cancellationToken
         );
@@ -312,7 +300,7 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         return calls;
     }
 
-    /// <summary>A large result is stored beside the journal.</summary>
+    /// <summary>Loads a result that is stored externally.</summary>
     private async Task<CallContents> WithWholeAsync(Guid runId, CallContents call, CancellationToken cancellationToken)
     {
         var bytes = BodyReference.WholeSizeOf(call.Answered!.Value);
@@ -320,92 +308,86 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
         return call with { Answered = whole is null ? null : JsonSerializer.Deserialize<JsonElement>(whole), Bytes = bytes };
     }
 
-    private static StatementParameter[] Until(RunFile file) => file.WrittenUntil is { } end ? [("until", end, ColumnKind.Time)] : [];
+    /// <summary>Returns a condition that excludes what workers wrote after the file's moment.</summary>
+    private static Sql Until(RunFile file, Sql column) => file.WrittenUntil is { } end ? (Sql)$" AND {column} <= {end}" : Sql.Empty;
 
-    private Task<IReadOnlyList<PlanStepRow>> PlanAsync(StatementParameter id, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<PlanStepRow>> PlanAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                "SELECT position, step_id, agent_type, depends_on, pivot, optional, undone_by, electorate, policy, agents, locks, records "
-                    + $"FROM {sql.Table("coord_v1_plan_steps")} WHERE run_id = @run ORDER BY position",
-                id
-            ),
+            $"""
+            SELECT position, step_id, agent_type, depends_on, pivot, optional, undone_by, electorate, policy, agents, locks, records
+            FROM coordination.coord_v1_plan_steps WHERE run_id = {runId} ORDER BY position
+            """,
             row => new PlanStepRow(
-                row.GetInt32(0),
-                row.GetString(1),
-                row.GetString(2),
-                row.Texts(3),
-                row.GetBoolean(4),
-                row.GetBoolean(5),
-                row.Text(6),
-                row.IsDBNull(7) ? null : row.Texts(7),
-                row.Text(8),
-                !row.IsDBNull(7) || !row.IsDBNull(9)
+                row.Int("position"),
+                row.Text("step_id"),
+                row.Text("agent_type"),
+                row.Texts("depends_on"),
+                row.Bool("pivot"),
+                row.Bool("optional"),
+                row.TextOrNull("undone_by"),
+                row.IsNull("electorate") ? null : row.Texts("electorate"),
+                row.TextOrNull("policy"),
+                !row.IsNull("electorate") || !row.IsNull("agents")
             )
             {
-                Locks = row.Texts(10),
-                Records = row.Texts(11),
+                Locks = row.Texts("locks"),
+                Records = row.Texts("records"),
             },
             cancellationToken
         );
 
-    private Task<IReadOnlyList<StepRow>> StepsAsync(StatementParameter id, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<StepRow>> StepsAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT s.step_id, s.status, s.attempt, s.reason, s.detail, s.incident_id, COALESCE(w.waits_for, s.waiting_on), COALESCE(w.ends_at, s.wait_ends_at),
-                  s.question_id, s.percent, s.note, s.completed_as, s.in_doubt, s.started_at, s.ended_at, s.waited_ms, s.worked_ms,
-                  CASE WHEN c.owner IS NOT NULL THEN c.claimed_at END, w.reason
-                FROM {sql.Table("coord_v1_steps")} s
-                LEFT JOIN (SELECT * FROM {sql.Table("coord_v1_waits")} WHERE run_id = @run) w ON w.step_id = s.step_id
-                LEFT JOIN {sql.Table(
-                    "coord_v1_claims"
-                )} c ON c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt AND c.state = 'open'
-                WHERE s.run_id = @run ORDER BY s.position
-                """,
-                id
-            ),
+            $"""
+            SELECT s.step_id, s.status, s.attempt, s.reason, s.detail, s.incident_id, COALESCE(w.waits_for, s.waiting_on) AS waiting_on,
+              COALESCE(w.ends_at, s.wait_ends_at) AS wait_ends_at, s.question_id, s.percent, s.note, s.completed_as, s.in_doubt, s.started_at,
+              s.ended_at, s.waited_ms, s.worked_ms, CASE WHEN c.owner IS NOT NULL THEN c.claimed_at END AS claimed_at, w.reason AS wait_reason
+            FROM coordination.coord_v1_steps s
+            LEFT JOIN (SELECT * FROM coordination.coord_v1_waits WHERE run_id = {runId}) w ON w.step_id = s.step_id
+            LEFT JOIN coordination.coord_v1_claims c ON c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt AND c.state = 'open'
+            WHERE s.run_id = {runId} ORDER BY s.position
+            """,
             row => new StepRow(
-                row.GetString(0),
-                row.GetString(1),
-                row.GetInt32(2),
-                row.Text(3),
-                row.Text(4),
-                row.Text(5),
-                row.Text(6),
-                sql.Time(row, 7),
-                row.Text(8),
-                row.Int(9),
-                row.Text(10),
-                row.Int(11),
-                row.GetBoolean(12),
-                sql.Time(row, 13),
-                sql.Time(row, 14),
-                row.Long(15),
-                row.Long(16),
-                sql.Time(row, 17),
-                row.Text(18)
+                row.Text("step_id"),
+                row.Text("status"),
+                row.Int("attempt"),
+                row.TextOrNull("reason"),
+                row.TextOrNull("detail"),
+                row.TextOrNull("incident_id"),
+                row.TextOrNull("waiting_on"),
+                row.TimeOrNull("wait_ends_at"),
+                row.TextOrNull("question_id"),
+                row.IntOrNull("percent"),
+                row.TextOrNull("note"),
+                row.IntOrNull("completed_as"),
+                row.Bool("in_doubt"),
+                row.TimeOrNull("started_at"),
+                row.TimeOrNull("ended_at"),
+                row.LongOrNull("waited_ms"),
+                row.LongOrNull("worked_ms"),
+                row.TimeOrNull("claimed_at"),
+                row.TextOrNull("wait_reason")
             ),
             cancellationToken
         );
 
-    private Task<IReadOnlyList<RunEvent>> HistoryAsync(StatementParameter id, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<RunEvent>> HistoryAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"SELECT id, at, event, step_id, attempt, detail, message_id, causation_id FROM {sql.Table("coord_v1_history")} WHERE run_id = @run ORDER BY id LIMIT @limit",
-                id,
-                ("limit", (long)MostEntries, ColumnKind.Int64)
-            ),
+            $"""
+            SELECT id, at, event, step_id, attempt, detail, message_id, causation_id FROM coordination.coord_v1_history
+            WHERE run_id = {runId} ORDER BY id LIMIT {MaxEntries}
+            """,
             row => new RunEvent(
-                (int)row.GetInt64(0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.Text(3),
-                row.Int(4),
-                row.IsDBNull(5)
+                (int)row.Long("id"),
+                row.Time("at"),
+                row.Text("event"),
+                row.TextOrNull("step_id"),
+                row.IntOrNull("attempt"),
+                row.IsNull("detail")
                     ? new Dictionary<string, string>(StringComparer.Ordinal)
-                    : JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(5))!,
-                sql.ReadGuid(row, 6),
-                sql.Id(row, 7)
+                    : JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("detail"))!,
+                row.Id("message_id"),
+                row.IdOrNull("causation_id")
             ),
             cancellationToken
         );
@@ -413,11 +395,8 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     private async Task<Refusal> MissingAsync(Guid asked, CancellationToken cancellationToken)
     {
         var refused = await reads.QueryAsync(
-            new Statement(
-                $"SELECT reason, problems FROM {sql.Table("coord_v1_rejections")} WHERE run_id = @run",
-                ("run", asked, ColumnKind.Uuid)
-            ),
-            row => (Reason: row.GetString(0), Problems: row.GetString(1)),
+            $"SELECT reason, problems FROM coordination.coord_v1_rejections WHERE run_id = {asked}",
+            row => (Reason: row.Text("reason"), Problems: row.Text("problems")),
             cancellationToken
         );
         if (refused is not [var (reason, problems), ..])

@@ -2,15 +2,14 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Finds where something from a log or a trace is shown.</summary>
+/// <summary>Finds the monitor's page for an id from a log or a trace.</summary>
 internal sealed class RunResolve(Reads reads)
 {
-    /// <summary>How long after a message was made its entry may have been written: most at once, few later.</summary>
+    /// <summary>The periods after a message's creation in which its history entry is searched. Most entries are in the first.</summary>
     private static readonly TimeSpan[] Windows = [TimeSpan.FromMinutes(10), TimeSpan.FromHours(6)];
     private static readonly TimeSpan ClockError = TimeSpan.FromMinutes(5);
-    private readonly SqlDialect sql = reads.Dialect;
 
-    /// <summary>Null: nothing is known by it.</summary>
+    /// <summary>Returns null if the id is unknown.</summary>
     public async Task<Resolved?> FindAsync(Guid? message, Guid? correlation, string? trace, CancellationToken cancellationToken) =>
         message is { } id ? await MessageAsync(id, cancellationToken)
         : correlation is { } run ? await CorrelationAsync(run, cancellationToken)
@@ -22,19 +21,14 @@ internal sealed class RunResolve(Reads reads)
 
     private async Task<Resolved?> MessageAsync(Guid message, CancellationToken cancellationToken)
     {
-        if (
-            await FirstAsync(
-                "coord_v1_dead_letters",
-                "id",
-                "message_id",
-                message,
-                row => $"/dead-letters/m/{row.GetInt64(0)}",
-                cancellationToken
-            ) is
-            { } letter
-        )
-            return letter;
-        // Ids of messages begin with the time they were made: that is where to look in the history, which has no index by message.
+        var deadLetter = await reads.FindAsync(
+            $"SELECT id FROM coordination.coord_v1_dead_letters WHERE message_id = {message} LIMIT 1",
+            row => new Resolved($"/dead-letters/m/{row.Long("id")}"),
+            cancellationToken
+        );
+        if (deadLetter is not null)
+            return deadLetter;
+        // The history has no index by message, so the search uses the creation time with which a message id begins.
         if (message.Version != 7)
             return null;
         var made = DateTimeOffset.FromUnixTimeMilliseconds(
@@ -42,59 +36,35 @@ internal sealed class RunResolve(Reads reads)
         );
         foreach (var window in Windows)
         {
-            var found = await reads.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, seq FROM {sql.Table("run_history")} WHERE at BETWEEN @from AND @to AND (message_id = @message OR causation_id = @message) LIMIT 1",
-                    ("from", made - ClockError, ColumnKind.Time),
-                    ("to", made + window, ColumnKind.Time),
-                    ("message", message, ColumnKind.Uuid)
-                ),
-                row => new Resolved($"/runs/{sql.ReadGuid(row, 0)}?event={row.GetInt32(1)}"),
+            var (from, to) = (made - ClockError, made + window);
+            var found = await reads.FindAsync(
+                $"""
+                SELECT run_id, seq FROM coordination.run_history
+                WHERE at BETWEEN {from} AND {to} AND (message_id = {message} OR causation_id = {message}) LIMIT 1
+                """,
+                row => new Resolved($"/runs/{row.Id("run_id")}?event={row.Int("seq")}"),
                 cancellationToken
             );
-            if (found is [var first])
-                return first;
+            if (found is not null)
+                return found;
         }
         return null;
     }
 
     private async Task<Resolved?> CorrelationAsync(Guid id, CancellationToken cancellationToken) =>
-        await FirstAsync("coord_v1_runs", "run_id", "run_id", id, row => $"/runs/{sql.ReadGuid(row, 0)}", cancellationToken)
-        ?? await FirstAsync(
-            "coord_v1_ballots",
-            "ballot_id",
-            "ballot_id",
-            id,
-            row => $"/consensus/{sql.ReadGuid(row, 0)}",
+        await reads.FindAsync($"SELECT run_id FROM coordination.coord_v1_runs WHERE run_id = {id} LIMIT 1", RunPage, cancellationToken)
+        ?? await reads.FindAsync(
+            $"SELECT ballot_id FROM coordination.coord_v1_ballots WHERE ballot_id = {id} LIMIT 1",
+            row => new Resolved($"/consensus/{row.Id("ballot_id")}"),
             cancellationToken
         );
 
-    private async Task<Resolved?> TraceAsync(string trace, CancellationToken cancellationToken)
+    private Task<Resolved?> TraceAsync(string trace, CancellationToken cancellationToken)
     {
-        var filter = new RunFilterSql(sql, reads.IsPostgres, DateTimeOffset.UnixEpoch);
-        var where = filter.Where([new RunCondition.Terms([RunWords.Term("trace", trace)], false)]);
-        var found = await reads.QueryAsync(
-            new Statement($"SELECT run_id FROM {sql.Table("monitor_run")} WHERE {where} LIMIT 1", [.. filter.Parameters]),
-            row => new Resolved($"/runs/{sql.ReadGuid(row, 0)}"),
-            cancellationToken
-        );
-        return found is [var first] ? first : null;
+        var filter = new RunFilterSql(reads.Dialect, DateTimeOffset.UnixEpoch);
+        var matches = filter.All([new RunCondition.Terms([RunWords.Term("trace", trace)], false)]);
+        return reads.FindAsync($"SELECT run_id FROM coordination.monitor_run WHERE {matches} LIMIT 1", RunPage, cancellationToken);
     }
 
-    private async Task<Resolved?> FirstAsync(
-        string view,
-        string column,
-        string key,
-        Guid id,
-        Func<System.Data.Common.DbDataReader, string> href,
-        CancellationToken cancellationToken
-    )
-    {
-        var found = await reads.QueryAsync(
-            new Statement($"SELECT {column} FROM {sql.Table(view)} WHERE {key} = @id LIMIT 1", ("id", id, ColumnKind.Uuid)),
-            row => new Resolved(href(row)),
-            cancellationToken
-        );
-        return found is [var first] ? first : null;
-    }
+    private static Resolved RunPage(Row row) => new($"/runs/{row.Id("run_id")}");
 }

@@ -4,31 +4,32 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>Reads where a run stands in its tree: the step that asked for it, and the runs that its own steps have asked for.</summary>
+/// <summary>Reads a run's position in its tree: the step that started it, and its child runs.</summary>
 internal sealed class RunTreeReads(Reads reads)
 {
-    private const int MostChildren = 100;
-    private readonly SqlDialect sql = reads.Dialect;
+    private const int MaxChildren = 100;
+    private static readonly Sql UndoRequested = Sql.Raw($"'{HistoryEvents.UndoRequested}'");
+    private static readonly Sql UndoEnded = Sql.Raw($"'{HistoryEvents.UndoEnded}'");
+    private static readonly Sql IsIncomplete = Sql.Of(dialect => dialect.Contains("COALESCE(h.detail, '')", "'\"left\"'"));
 
     public Task<RerunLinks?> RerunsAsync(Guid runId, CancellationToken cancellationToken) =>
         RerunLinkReads.FindAsync(reads, runId, cancellationToken);
 
     /// <param name="runId">The run.</param>
-    /// <param name="moment">As it was then; null: now.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="moment">The moment to show, or null for now.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
     public Task<ParentView?> ParentAsync(Guid runId, DateTimeOffset? moment, CancellationToken cancellationToken) =>
         reads.FindAsync(
-            new Statement(
-                "SELECT p.run_id, c.parent_step_id, c.call, p.name, p.status, p.ended_at "
-                    + $"FROM {sql.Table("coord_v1_children")} c JOIN {sql.Table("monitor_run_source")} p ON p.run_id = c.parent_run_id WHERE c.run_id = @run",
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT p.run_id, c.parent_step_id, c.call, p.name, p.status, p.ended_at
+            FROM coordination.coord_v1_children c JOIN coordination.monitor_run_source p ON p.run_id = c.parent_run_id WHERE c.run_id = {runId}
+            """,
             row => new ParentView(
-                sql.ReadGuid(row, 0),
-                row.GetString(1),
-                row.Text(2),
-                row.GetString(3),
-                Status(row.GetString(4), sql.Time(row, 5), moment)
+                row.Id("run_id"),
+                row.Text("parent_step_id"),
+                row.TextOrNull("call"),
+                row.Text("name"),
+                Status(row.Text("status"), row.TimeOrNull("ended_at"), moment)
             ),
             cancellationToken
         );
@@ -36,40 +37,19 @@ internal sealed class RunTreeReads(Reads reads)
     /// <inheritdoc cref="ParentAsync"/>
     public async Task<ChildrenView> ChildrenAsync(Guid runId, DateTimeOffset? moment, CancellationToken cancellationToken)
     {
+        var recorded = Sql.If(moment is not null, $" AND h.at <= {moment}");
+        var accepted = Sql.If(moment is not null, $" AND accepted_at <= {moment}");
+        // If a run ended early, its status already says whether it was compensated.
         var found = await reads.QueryAsync(
-            new Statement(
-                "SELECT run_id, parent_step_id, call, name, status, accepted_at, ended_at, count(*) OVER (), "
-                    // What an early end undoes belongs to that end: its status tells it.
-                    + $"CASE WHEN status IN ('completed', 'partial') THEN (SELECT {Undoing} FROM {sql.Table("coord_v1_history")} h "
-                    + $"WHERE h.run_id = c.run_id AND h.event IN ('{HistoryEvents.UndoRequested}', '{HistoryEvents.UndoEnded}')"
-                    + $"{(moment is null ? "" : " AND h.at <= @moment")} ORDER BY h.id DESC LIMIT 1) END "
-                    + $"FROM {sql.Table("coord_v1_children")} c WHERE parent_run_id = @run{(moment is null ? "" : " AND accepted_at <= @moment")} "
-                    + "ORDER BY accepted_at, run_id LIMIT @limit",
-                [
-                    ("run", runId, ColumnKind.Uuid),
-                    ("limit", (long)MostChildren, ColumnKind.Int64),
-                    .. moment is null ? Array.Empty<StatementParameter>() : [("moment", moment, ColumnKind.Time)],
-                ]
-            ),
-            row =>
-            {
-                var ended = sql.Time(row, 6);
-                return (
-                    Child: new ChildView(
-                        sql.ReadGuid(row, 0),
-                        row.GetString(1),
-                        row.Text(2),
-                        row.GetString(3),
-                        Status(row.GetString(4), ended, moment),
-                        sql.ReadTime(row, 5),
-                        ended > moment ? null : ended
-                    )
-                    {
-                        Undone = row.Text(8),
-                    },
-                    All: (int)row.GetInt64(7)
-                );
-            },
+            $"""
+            SELECT run_id, parent_step_id, call, name, status, accepted_at, ended_at, count(*) OVER () AS total,
+              CASE WHEN status IN ('completed', 'partial') THEN (
+                SELECT CASE WHEN h.event = {UndoRequested} THEN 'being undone' WHEN {IsIncomplete} THEN 'partly undone' ELSE 'undone' END
+                FROM coordination.coord_v1_history h WHERE h.run_id = c.run_id AND h.event IN ({UndoRequested}, {UndoEnded}){recorded}
+                ORDER BY h.id DESC LIMIT 1) END AS undone
+            FROM coordination.coord_v1_children c WHERE parent_run_id = {runId}{accepted} ORDER BY accepted_at, run_id LIMIT {MaxChildren}
+            """,
+            row => (Child: ReadChild(row, moment) with { Undone = row.TextOrNull("undone") }, All: (int)row.Long("total")),
             cancellationToken
         );
         return new ChildrenView([.. found.Select(row => row.Child)], found is [var (_, all), ..] ? all : 0);
@@ -78,37 +58,43 @@ internal sealed class RunTreeReads(Reads reads)
     /// <summary>Lists the budgets that hold a run, or a run of the tree whose root it is.</summary>
     public Task<IReadOnlyList<string>> HeldByAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT DISTINCT b.id FROM {sql.Table("budget_wait")} w
-                JOIN {sql.Table("budget")} b ON b.id = w.budget_id AND b.revision = w.revision AND b.mode = 'hold'
-                LEFT JOIN {sql.Table("run_child")} c ON c.run_id = w.run_id WHERE w.run_id = @run OR c.root_run_id = @run ORDER BY b.id
-                """,
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => row.GetString(0),
+            $"""
+            SELECT DISTINCT b.id FROM coordination.budget_wait w
+            JOIN coordination.budget b ON b.id = w.budget_id AND b.revision = w.revision AND b.mode = 'hold'
+            LEFT JOIN coordination.run_child c ON c.run_id = w.run_id WHERE w.run_id = {runId} OR c.root_run_id = {runId} ORDER BY b.id
+            """,
+            row => row.Text("id"),
             cancellationToken
         );
 
-    /// <summary>Who had a run undone after its end, and why; null: nobody.</summary>
+    /// <summary>Returns who requested a run's compensation after its end, and why; null if there was no request.</summary>
     public Task<RunCancel?> UndoAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.FindAsync(
-            new Statement(
-                $"SELECT detail, at FROM {sql.Table("coord_v1_history")} WHERE run_id = @run AND event = '{HistoryEvents.UndoRequested}' ORDER BY id DESC LIMIT 1",
-                ("run", runId, ColumnKind.Uuid)
-            ),
+            $"SELECT detail, at FROM coordination.coord_v1_history WHERE run_id = {runId} AND event = {UndoRequested} ORDER BY id DESC LIMIT 1",
             row =>
             {
-                var said = JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(0))!;
-                return new RunCancel(said["by"], said.GetValueOrDefault("note"), sql.ReadTime(row, 1));
+                var detail = JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("detail"))!;
+                return new RunCancel(detail["by"], detail.GetValueOrDefault("note"), row.Time("at"));
             },
             cancellationToken
         );
 
-    private string Undoing =>
-        $"CASE WHEN h.event = '{HistoryEvents.UndoRequested}' THEN 'being undone' WHEN {sql.Contains("COALESCE(h.detail, '')", "'\"left\"'")} THEN 'partly undone' ELSE 'undone' END";
+    /// <summary>Reads a row of <c>coord_v1_children</c> as of a moment, or as of now if the moment is null.</summary>
+    public static ChildView ReadChild(Row row, DateTimeOffset? moment)
+    {
+        var ended = row.TimeOrNull("ended_at");
+        return new ChildView(
+            row.Id("run_id"),
+            row.Text("parent_step_id"),
+            row.TextOrNull("call"),
+            row.Text("name"),
+            Status(row.Text("status"), ended, moment),
+            row.Time("accepted_at"),
+            ended > moment ? null : ended
+        );
+    }
 
-    /// <summary>Of an earlier moment only the run's own history would tell more than whether it had ended.</summary>
+    /// <summary>A run that had not ended at the moment counts as running. Its exact status then is only in its own history.</summary>
     public static string Status(string status, DateTimeOffset? ended, DateTimeOffset? moment) =>
         moment is null || ended <= moment ? status : "running";
 }

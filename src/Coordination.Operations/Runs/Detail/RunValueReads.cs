@@ -35,23 +35,23 @@ internal sealed class RunValueReads(Reads reads)
     private const int MaxRecords = 10_000;
     private const int MaxJournalBytes = 16 * 1024 * 1024;
     private const int MaxCallsPerStep = 200;
-    private readonly SqlDialect sql = reads.Dialect;
+    private static readonly Sql RecordLimit = Sql.Raw($"{MaxRecords}");
+    private static readonly Sql FitsLimit = Sql.Raw($"bytes <= {MaxJournalBytes}");
 
     public async Task<RunValues> OfAsync(RunFile file, CancellationToken cancellationToken)
     {
         var runId = file.Run.RunId;
-        var id = new StatementParameter("run", runId, ColumnKind.Uuid);
         var stored = await reads.QueryAsync(
-            new Statement($"SELECT plan, content FROM {sql.Table("run")} WHERE run_id = @run", id),
-            row => (JsonSerializer.Deserialize(row.GetString(0), RunJson.Default.RunPlan)!, StoredContent.Parse(row.Text(1))),
+            $"SELECT plan, content FROM coordination.run WHERE run_id = {runId}",
+            row => (JsonSerializer.Deserialize(row.Text("plan"), RunJson.Default.RunPlan)!, StoredContent.Parse(row.TextOrNull("content"))),
             cancellationToken
         );
         if (stored is not [var (plan, content)])
             throw Refusal.NotFound($"There is no run {runId}.");
-        var records = await RecordsAsync(id, cancellationToken);
+        var records = await RecordsAsync(runId, cancellationToken);
         var children = await reads.QueryAsync(
-            new Statement($"SELECT run_id FROM {sql.Table("coord_v1_children")} WHERE parent_run_id = @run LIMIT {MaxRecords}", id),
-            row => sql.ReadGuid(row, 0).ToString(),
+            $"SELECT run_id FROM coordination.coord_v1_children WHERE parent_run_id = {runId} LIMIT {RecordLimit}",
+            row => row.Id("run_id").ToString(),
             cancellationToken
         );
         var activities = (await StepActivity.ReadAsync(reads, [runId], cancellationToken))[runId]
@@ -135,34 +135,31 @@ internal sealed class RunValueReads(Reads reads)
             Member(value, name) is { ValueKind: JsonValueKind.Array } items ? items.EnumerateArray() : [];
     }
 
-    private Task<IReadOnlyList<Line>> RecordsAsync(StatementParameter id, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<Line>> RecordsAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT step_id, at, kind, tool, effect_key, args_hash, status, CASE WHEN tool IN ('id', 'random') THEN detail END,
-                  CASE WHEN bytes <= {MaxJournalBytes} THEN args END, CASE WHEN bytes <= {MaxJournalBytes} THEN result END, bytes <= {MaxJournalBytes}
-                FROM (SELECT *, sum(coalesce(length(args), 0) + coalesce(length(result), 0)) OVER (ORDER BY seq) AS bytes
-                  FROM (SELECT seq, step_id, at, kind, tool, effect_key, args_hash, status, detail,
-                      CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
-                      CASE WHEN effect_key IS NOT NULL THEN {StepActivity.ResultWithoutHistory} END AS result
-                    FROM {sql.Table("effect_journal")} WHERE run_id = @run AND NOT compensating AND {StepActivity.IsNotHistory}
-                    ORDER BY seq LIMIT {MaxRecords}) j) sized
-                ORDER BY seq
-                """,
-                id
-            ),
+            $"""
+            SELECT step_id, at, kind, tool, effect_key, args_hash, status, CASE WHEN tool IN ('id', 'random') THEN detail END AS taken,
+              CASE WHEN {FitsLimit} THEN args END AS args, CASE WHEN {FitsLimit} THEN result END AS result, {FitsLimit} AS is_whole
+            FROM (SELECT *, sum(coalesce(length(args), 0) + coalesce(length(result), 0)) OVER (ORDER BY seq) AS bytes
+              FROM (SELECT seq, step_id, at, kind, tool, effect_key, args_hash, status, detail,
+                  CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
+                  CASE WHEN effect_key IS NOT NULL THEN {StepActivity.ResultWithoutHistory} END AS result
+                FROM coordination.effect_journal WHERE run_id = {runId} AND NOT compensating AND {StepActivity.IsNotHistory}
+                ORDER BY seq LIMIT {RecordLimit}) j) sized
+            ORDER BY seq
+            """,
             row => new Line(
-                row.GetString(0),
-                sql.ReadTime(row, 1),
-                row.GetString(2),
-                row.Text(3),
-                row.Text(4),
-                row.Text(5),
-                row.Text(6),
-                row.Text(7),
-                row.IsDBNull(8) ? null : row.GetFieldValue<byte[]>(8),
-                row.IsDBNull(9) ? null : row.GetFieldValue<byte[]>(9),
-                row.GetBoolean(10)
+                row.Text("step_id"),
+                row.Time("at"),
+                row.Text("kind"),
+                row.TextOrNull("tool"),
+                row.TextOrNull("effect_key"),
+                row.TextOrNull("args_hash"),
+                row.TextOrNull("status"),
+                row.TextOrNull("taken"),
+                row.BytesOrNull("args"),
+                row.BytesOrNull("result"),
+                row.Bool("is_whole")
             ),
             cancellationToken
         );

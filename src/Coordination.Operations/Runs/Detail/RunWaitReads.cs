@@ -2,11 +2,11 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>What a run waits for, and what is in its way.</summary>
+/// <summary>Reads what a run waits for, and what blocks it.</summary>
 internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads timers, LetterReads letters)
 {
     private readonly StuckReads facts = new(reads);
-    private readonly ProjectionReads sources = new(reads, reads.IsPostgres);
+    private readonly ProjectionReads sources = new(reads);
 
     public async Task<RunWaits> OfAsync(RunFile file, CancellationToken cancellationToken)
     {
@@ -14,7 +14,7 @@ internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads ti
         var verdict = new StuckVerdict(null, new Dictionary<string, string?>(StringComparer.Ordinal));
         if (!RunStatuses.IsTerminal(file.Run.Status))
         {
-            // Found anew, so that the page is not older than the list is.
+            // The verdict is computed again, so that the page is never older than the list.
             var found = await facts.OfAsync(await sources.SourcesAsync([runId], cancellationToken), cancellationToken);
             if (found is [var now])
                 verdict = StuckRun.Of(now);
@@ -31,7 +31,7 @@ internal sealed class RunWaitReads(Reads reads, RunPageReads page, TimerReads ti
     public Task<IReadOnlyList<TimerRow>> TimersAsync(RunFile file, CancellationToken cancellationToken) =>
         timers.OfRunAsync(file.Run.RunId, cancellationToken);
 
-    /// <summary>All that were ever parked of the run's messages, as long as they are kept.</summary>
+    /// <summary>Returns the run's dead letters that are still retained, including settled ones.</summary>
     public async Task<IReadOnlyList<LetterRow>> LettersAsync(Guid runId, CancellationToken cancellationToken) =>
         (await letters.PageAsync(new LetterQuery(null, runId, null, null, Settled: true, null), null, Page.Most, cancellationToken)).Rows;
 

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
@@ -9,8 +8,6 @@ internal sealed class StepRecordReads(Reads reads)
     private const int MaxRecords = 10_000;
     private const long MaxBytes = 32 * 1024 * 1024;
 
-    private readonly SqlDialect sql = reads.Dialect;
-
     /// <summary>Returns the first records, and whether there are more. A result that is stored externally stays a reference.</summary>
     public async Task<(IReadOnlyList<JournalRecord> Records, bool More)> FirstAsync(
         RunFile file,
@@ -18,27 +15,21 @@ internal sealed class StepRecordReads(Reads reads)
         CancellationToken cancellationToken
     )
     {
+        var (fits, limit) = (Sql.Raw($"bytes <= {MaxBytes}"), Sql.Raw($"{MaxRecords + 1}"));
+        var until = file.WrittenUntil is { } end ? (Sql)$" AND j.at <= {end}" : Sql.Empty;
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"""
-                SELECT seq, at, kind, compensating, attempt, epoch, worker, tool, class, effect_key, args_hash, status, code, detail, model, input_tokens,
-                  output_tokens, cost_micro_usd, duration_ms, CASE WHEN bytes <= {MaxBytes} THEN args END, CASE WHEN bytes <= {MaxBytes} THEN result END,
-                  bytes <= {MaxBytes}
-                FROM (SELECT j.*, b.args, {StepActivity.ResultWithoutHistory} AS result,
-                    sum(coalesce(length(b.args), 0) + coalesce(length({StepActivity.ResultWithoutHistory}), 0)) OVER (ORDER BY j.seq) AS bytes
-                  FROM {sql.Table("coord_v1_journal")} j JOIN {sql.Table("monitor_journal_body")} b ON b.run_id = j.run_id AND b.seq = j.seq
-                  WHERE j.run_id = @run AND j.step_id = @step{(file.Moment is null ? "" : " AND j.at <= @until")}
-                    AND {StepActivity.IsNotHistory}
-                  ORDER BY j.seq LIMIT {MaxRecords + 1}) AS records
-                ORDER BY seq
-                """,
-                [
-                    ("run", file.Run.RunId, ColumnKind.Uuid),
-                    ("step", step, ColumnKind.Text),
-                    .. file.WrittenUntil is { } end ? [("until", end, ColumnKind.Time)] : Array.Empty<StatementParameter>(),
-                ]
-            ),
-            row => row.GetBoolean(21) ? Read(row, file.Run.RunId, step) : null,
+            $"""
+            SELECT seq, at, kind, compensating, attempt, epoch, worker, tool, class, effect_key, args_hash, status, code, detail, model, input_tokens,
+              output_tokens, cost_micro_usd, duration_ms, CASE WHEN {fits} THEN args END AS args, CASE WHEN {fits} THEN result END AS result,
+              {fits} AS is_whole
+            FROM (SELECT j.*, b.args, {StepActivity.ResultWithoutHistory} AS result,
+                sum(coalesce(length(b.args), 0) + coalesce(length({StepActivity.ResultWithoutHistory}), 0)) OVER (ORDER BY j.seq) AS bytes
+              FROM coordination.coord_v1_journal j JOIN coordination.monitor_journal_body b ON b.run_id = j.run_id AND b.seq = j.seq
+              WHERE j.run_id = {file.Run.RunId} AND j.step_id = {step}{until} AND {StepActivity.IsNotHistory}
+              ORDER BY j.seq LIMIT {limit}) AS records
+            ORDER BY seq
+            """,
+            row => row.Bool("is_whole") ? Read(row, file.Run.RunId, step) : null,
             cancellationToken
         );
         List<JournalRecord> records = [.. rows.Take(MaxRecords).OfType<JournalRecord>()];
@@ -64,34 +55,34 @@ internal sealed class StepRecordReads(Reads reads)
         return whole;
     }
 
-    private JournalRecord Read(DbDataReader row, Guid runId, string step)
+    private static JournalRecord Read(Row row, Guid runId, string step)
     {
-        var result = row.IsDBNull(20) ? null : row.GetFieldValue<byte[]>(20);
+        var result = row.BytesOrNull("result");
         var elsewhere = BodyReference.InResult(result);
         return new JournalRecord
         {
             RunId = runId,
             StepId = step,
-            Seq = row.GetInt64(0),
-            At = sql.ReadTime(row, 1),
-            Kind = row.GetString(2),
-            Compensating = row.GetBoolean(3),
-            Attempt = row.GetInt32(4),
-            Epoch = row.GetInt64(5),
-            Worker = row.GetString(6),
-            Tool = row.Text(7),
-            Class = row.Text(8),
-            Key = row.Text(9),
-            ArgsHash = row.Text(10),
-            Status = row.Text(11),
-            Code = row.Text(12),
-            Detail = row.Text(13),
-            Model = row.Text(14),
-            InputTokens = row.Long(15),
-            OutputTokens = row.Long(16),
-            CostMicroUsd = row.Long(17),
-            DurationMs = row.Long(18),
-            Args = row.IsDBNull(19) ? null : row.GetFieldValue<byte[]>(19),
+            Seq = row.Long("seq"),
+            At = row.Time("at"),
+            Kind = row.Text("kind"),
+            Compensating = row.Bool("compensating"),
+            Attempt = row.Int("attempt"),
+            Epoch = row.Long("epoch"),
+            Worker = row.Text("worker"),
+            Tool = row.TextOrNull("tool"),
+            Class = row.TextOrNull("class"),
+            Key = row.TextOrNull("effect_key"),
+            ArgsHash = row.TextOrNull("args_hash"),
+            Status = row.TextOrNull("status"),
+            Code = row.TextOrNull("code"),
+            Detail = row.TextOrNull("detail"),
+            Model = row.TextOrNull("model"),
+            InputTokens = row.LongOrNull("input_tokens"),
+            OutputTokens = row.LongOrNull("output_tokens"),
+            CostMicroUsd = row.LongOrNull("cost_micro_usd"),
+            DurationMs = row.LongOrNull("duration_ms"),
+            Args = row.BytesOrNull("args"),
             Result = elsewhere is null ? result : null,
             Elsewhere = elsewhere,
         };

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
 
@@ -14,7 +13,6 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
     /// <summary>The database does not delete a younger journal.</summary>
     private static readonly TimeSpan ShortestRetention = TimeSpan.FromDays(30);
 
-    private readonly SqlDialect sql = reads.Dialect;
     private readonly StepRecordReads journal = new(reads);
 
     /// <summary>Returns a page of steps. It ends early once it has reached the size limit of one transcript.</summary>
@@ -138,22 +136,20 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
 
     private Task<IReadOnlyList<BodyRow>> BodiesAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, kind, name, body FROM {sql.Table("coord_v1_payloads")} WHERE run_id = @run AND kind <> 'question'",
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => new BodyRow(row.GetString(0), row.GetString(1), row.Text(2), row.Text(3)),
+            $"SELECT step_id, kind, name, body FROM coordination.coord_v1_payloads WHERE run_id = {runId} AND kind <> 'question'",
+            row => new BodyRow(row.Text("step_id"), row.Text("kind"), row.TextOrNull("name"), row.TextOrNull("body")),
             cancellationToken
         );
 
     private async Task<Dictionary<string, Dictionary<string, string>>> SourcesAsync(Guid runId, CancellationToken cancellationToken)
     {
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT step_id, input_from FROM {sql.Table("coord_v1_plan_steps")} WHERE run_id = @run AND input_from IS NOT NULL",
-                ("run", runId, ColumnKind.Uuid)
-            ),
-            row => KeyValuePair.Create(row.GetString(0), JsonSerializer.Deserialize<Dictionary<string, string>>(row.GetString(1)) ?? []),
+            $"SELECT step_id, input_from FROM coordination.coord_v1_plan_steps WHERE run_id = {runId} AND input_from IS NOT NULL",
+            row =>
+                KeyValuePair.Create(
+                    row.Text("step_id"),
+                    JsonSerializer.Deserialize<Dictionary<string, string>>(row.Text("input_from")) ?? []
+                ),
             cancellationToken
         );
         return new(rows, StringComparer.Ordinal);

@@ -10,30 +10,29 @@ internal sealed class CostWatch(IProjectionLink link, RunList list)
 {
     /// <summary>Covers small corrections of the database's clock.</summary>
     private static readonly TimeSpan Overlap = TimeSpan.FromSeconds(2);
-    private readonly SqlDialect sql = link.Dialect;
 
     /// <summary>Updates one batch of runs. Returns true if more may follow.</summary>
     public async Task<bool> FollowAsync(CancellationToken cancellationToken)
     {
-        var (costs, positions) = (sql.Table("coord_v1_run_costs"), sql.Table("monitor_projection"));
         var (newest, stored) = (
             await link.QueryAsync(
-                new Statement($"SELECT (SELECT max(changed_at) FROM {costs}), (SELECT changed_at FROM {positions} WHERE name = 'costs')"),
-                row => (sql.Time(row, 0), sql.Time(row, 1)),
+                $"""
+                SELECT (SELECT max(changed_at) FROM coordination.coord_v1_run_costs) AS newest_at,
+                  (SELECT changed_at FROM coordination.monitor_projection WHERE name = 'costs') AS stored_at
+                """,
+                row => (row.TimeOrNull("newest_at"), row.TimeOrNull("stored_at")),
                 cancellationToken
             )
         )[0];
         if (newest is null)
             return false;
+        var (since, limit) = (stored ?? DateTimeOffset.UnixEpoch, Sql.Raw($"{RunList.Batch}"));
         var changed = await link.QueryAsync(
-            new Statement(
-                $"""
-                SELECT c.run_id, c.changed_at, m.stuck FROM {costs} c JOIN {sql.Table("monitor_run")} m ON m.run_id = c.run_id
-                WHERE c.changed_at >= @since AND c.scope = 'total' AND c.calls <> m.total_calls ORDER BY c.changed_at LIMIT {RunList.Batch}
-                """,
-                ("since", stored ?? DateTimeOffset.UnixEpoch, ColumnKind.Time)
-            ),
-            row => (RunId: sql.ReadGuid(row, 0), At: sql.ReadTime(row, 1), Stuck: row.Text(2)),
+            $"""
+            SELECT c.run_id, c.changed_at, m.stuck FROM coordination.coord_v1_run_costs c JOIN coordination.monitor_run m ON m.run_id = c.run_id
+            WHERE c.changed_at >= {since} AND c.scope = 'total' AND c.calls <> m.total_calls ORDER BY c.changed_at LIMIT {limit}
+            """,
+            row => (RunId: row.Id("run_id"), At: row.Time("changed_at"), Stuck: row.TextOrNull("stuck")),
             cancellationToken
         );
         await list.MarkAsync(changed.ToDictionary(run => run.RunId, run => run.Stuck), cancellationToken);
@@ -41,12 +40,11 @@ internal sealed class CostWatch(IProjectionLink link, RunList list)
         var next = isFull ? changed[^1].At : newest.Value - Overlap;
         if (next != stored)
         {
-            var move = new Statement(
-                $"INSERT INTO {positions} (name, position, version, filled, changed_at) VALUES ('costs', 0, 0, TRUE, @since) "
-                    + "ON CONFLICT (name) DO UPDATE SET changed_at = excluded.changed_at",
-                ("since", next, ColumnKind.Time)
-            );
-            await link.WriteAsync([move], cancellationToken);
+            Sql move = $"""
+                INSERT INTO coordination.monitor_projection (name, position, version, filled, changed_at) VALUES ('costs', 0, 0, TRUE, {next})
+                ON CONFLICT (name) DO UPDATE SET changed_at = excluded.changed_at
+                """;
+            await link.WriteAsync([move.For(link.Dialect)], cancellationToken);
         }
         return isFull;
     }

@@ -3,7 +3,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>SQLite: there is one process, so nobody else could keep the list.</summary>
+/// <summary>The link on SQLite. It needs no lock, because only one process maintains the run list.</summary>
 internal sealed class EmbeddedLink(IUnitOfWorkFactory units) : IProjectionLink
 {
     public SqlDialect Dialect => units.Dialect;

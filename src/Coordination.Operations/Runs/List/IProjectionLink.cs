@@ -2,9 +2,9 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>The right to keep the list, and the connection it is kept with: whoever loses the one has lost the other.</summary>
+/// <summary>The exclusive right to maintain the run list, and the connection for it. A process that loses the connection loses the right.</summary>
 internal interface IProjectionLink : IQueries, IAsyncDisposable
 {
-    /// <summary>All of them or none. Need not outlive a crash of the database: what is lost is projected again.</summary>
+    /// <summary>Runs the statements in one transaction. A database crash may lose the commit; the changes are then projected again.</summary>
     Task WriteAsync(IReadOnlyList<Statement> statements, CancellationToken cancellationToken);
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
@@ -10,7 +9,6 @@ internal sealed class MarkProjection(IQueries link, ProjectionReads sources)
     private const int MaxCachedUsages = 200_000;
     private static readonly TimeSpan SampleLifetime = TimeSpan.FromMinutes(1);
 
-    private readonly SqlDialect sql = link.Dialect;
     private readonly MarkReads reads = new(link);
     private readonly Dictionary<(string Tenant, string Name), ILookup<string?, Usage>> samples = [];
     private readonly Stopwatch cacheAge = Stopwatch.StartNew();
@@ -65,8 +63,8 @@ internal sealed class MarkProjection(IQueries link, ProjectionReads sources)
     private async Task<IEnumerable<string>> BlankAsync(Guid runId, string[] steps, CancellationToken cancellationToken)
     {
         var content = await link.QueryAsync(
-            new Statement($"SELECT content FROM {sql.Table("run")} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
-            row => StoredContent.Parse(row.Text(0)),
+            $"SELECT content FROM coordination.run WHERE run_id = {runId}",
+            row => StoredContent.Parse(row.TextOrNull("content")),
             cancellationToken
         );
         return steps.Where(step => content is [var all] && all.GetValueOrDefault(step)?.Output is { } output && MarkRules.IsBlank(output));

@@ -9,18 +9,15 @@ internal sealed class MarkReads(IQueries link)
 {
     /// <summary>The search for a good run ends after this many completed runs.</summary>
     private const int MaxCandidates = 500;
-    private readonly SqlDialect sql = link.Dialect;
+    private static readonly Sql IsStepCompleted = Sql.Raw($"event = '{HistoryEvents.StepCompleted}'");
 
     /// <summary>Returns the marks of those runs that have any: the recorded ones, which need no monitor, and those that the run list has added.</summary>
     public async Task<IReadOnlyDictionary<Guid, IReadOnlyList<RunMark>>> OfAsync(Guid[] runs, CancellationToken cancellationToken)
     {
         var recorded = await RecordedAsync(runs, await StepActivity.ReadAsync(link, runs, cancellationToken), cancellationToken);
         var listed = await link.QueryAsync(
-            new Statement(
-                $"SELECT run_id, marks FROM {sql.Table("monitor_run")} WHERE {sql.AnyOf("run_id", "@runs")} AND marks IS NOT NULL",
-                ("runs", runs, ColumnKind.Uuid)
-            ),
-            row => (RunId: sql.ReadGuid(row, 0), Marks: RunMarks.Parse(row.GetString(1))!),
+            $"SELECT run_id, marks FROM coordination.monitor_run WHERE run_id {runs:in} AND marks IS NOT NULL",
+            row => (RunId: row.Id("run_id"), Marks: RunMarks.Parse(row.Text("marks"))!),
             cancellationToken
         );
         return recorded
@@ -38,12 +35,11 @@ internal sealed class MarkReads(IQueries link)
     )
     {
         var forgotten = await link.QueryAsync(
-            new Statement(
-                $"SELECT run_id, step_id, detail FROM {sql.Table("coord_v1_history")} WHERE {sql.AnyOf("run_id", "@runs")} "
-                    + $"AND event = '{HistoryEvents.StepCompleted}' AND detail LIKE '%\"forgotten\":%' ORDER BY id",
-                ("runs", runs, ColumnKind.Uuid)
-            ),
-            row => (RunId: sql.ReadGuid(row, 0), StepId: row.Text(1), Detail: row.Json(2)!.Value),
+            $"""
+            SELECT run_id, step_id, detail FROM coordination.coord_v1_history
+            WHERE run_id {runs:in} AND {IsStepCompleted} AND detail LIKE '%"forgotten":%' ORDER BY id
+            """,
+            row => (RunId: row.Id("run_id"), StepId: row.TextOrNull("step_id"), Detail: row.JsonOrNull("detail")!.Value),
             cancellationToken
         );
         return forgotten
@@ -55,31 +51,28 @@ internal sealed class MarkReads(IQueries link)
 
     /// <summary>Returns the newest completed runs of a tenant's plan, newest first.</summary>
     public Task<IReadOnlyList<Guid>> CompletedAsync(string tenant, string name, int limit, CancellationToken cancellationToken) =>
-        link.QueryAsync(
-            new Statement(Completed(limit), ("tenant", tenant, ColumnKind.Text), ("name", name, ColumnKind.Text)),
-            row => sql.ReadGuid(row, 0),
-            cancellationToken
-        );
+        link.QueryAsync(Completed(tenant, name, limit), row => row.Id("run_id"), cancellationToken);
 
     /// <summary>Returns the newest other run of this tenant and plan that completed without a mark. A viewer of one run may see the other.</summary>
-    public async Task<Guid?> GoodRunAsync(RunSummary run, CancellationToken cancellationToken) =>
-        await link.QueryAsync(
-            new Statement(
-                $"SELECT run_id FROM ({Completed(MaxCandidates)}) r WHERE marks IS NULL AND run_id <> @run ORDER BY accepted_at DESC LIMIT 1",
-                ("tenant", run.Tenant, ColumnKind.Text),
-                ("name", run.Name, ColumnKind.Text),
-                ("run", run.RunId, ColumnKind.Uuid)
-            ),
-            row => sql.ReadGuid(row, 0),
+    public async Task<Guid?> GoodRunAsync(RunSummary run, CancellationToken cancellationToken)
+    {
+        var candidates = Completed(run.Tenant, run.Name, MaxCandidates);
+        var found = await link.QueryAsync(
+            $"SELECT run_id FROM ({candidates}) r WHERE marks IS NULL AND run_id <> {run.RunId} ORDER BY accepted_at DESC LIMIT 1",
+            row => row.Id("run_id"),
             cancellationToken
-        )
-            is [var good]
-            ? good
-            : null;
+        );
+        return found is [var good] ? good : null;
+    }
 
-    private string Completed(int limit) =>
-        $"SELECT run_id, accepted_at, marks FROM {sql.Table("monitor_run")} WHERE tenant = @tenant AND name = @name AND status = 'completed' "
-        + $"ORDER BY accepted_at DESC LIMIT {limit}";
+    private static Sql Completed(string tenant, string name, int count)
+    {
+        var limit = Sql.Raw($"{count}");
+        return $"""
+            SELECT run_id, accepted_at, marks FROM coordination.monitor_run WHERE tenant = {tenant} AND name = {name} AND status = 'completed'
+            ORDER BY accepted_at DESC LIMIT {limit}
+            """;
+    }
 
     private static RunMark Forgotten(string? stepId, JsonElement text) =>
         new(RunMarks.Diverged, stepId, Text.Bounded($"The step resumed, and {JsonText.Of(text)}.", 400));

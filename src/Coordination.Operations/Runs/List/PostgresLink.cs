@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Coordination.Operations;
 
-/// <summary>PostgreSQL: of many processes the one whose session holds the advisory lock keeps the list, with that very session.</summary>
+/// <summary>The link on PostgreSQL. The process whose session holds an advisory lock maintains the run list, and uses that session for it.</summary>
 internal sealed class PostgresLink : IProjectionLink
 {
     // An arbitrary key, shared by all versions of this program.
@@ -15,7 +15,7 @@ internal sealed class PostgresLink : IProjectionLink
 
     public SqlDialect Dialect { get; }
 
-    /// <summary>A pool of one: the session that keeps the list.</summary>
+    /// <summary>Creates a pool with one connection, for the session that maintains the list.</summary>
     public static NpgsqlDataSource Pool(PostgresStoreOptions postgres)
     {
         var builder = new NpgsqlDataSourceBuilder(postgres.ConnectionString);
@@ -28,13 +28,13 @@ internal sealed class PostgresLink : IProjectionLink
         settings.CommandTimeout = 30;
         if (settings.Host?.Contains(',', StringComparison.Ordinal) is true)
             settings.TargetSessionAttributes = "primary";
-        // No commit waits for the disk, and no statement waits for a lock: every row written is the list's own.
+        // Commits are asynchronous. No statement should wait for a lock, because only this session writes the list's rows.
         settings.Options = $"{settings.Options} -c synchronous_commit=off -c lock_timeout=2000 -c statement_timeout=20000".Trim();
         postgres.Prepare(builder);
         return Detached.Invoke(builder.Build);
     }
 
-    /// <summary>Null: another process keeps the list.</summary>
+    /// <summary>Returns null if another process maintains the list.</summary>
     public static async Task<PostgresLink?> TryOpenAsync(NpgsqlDataSource pool, SqlDialect dialect, CancellationToken cancellationToken)
     {
         var session = await pool.OpenConnectionAsync(cancellationToken);
@@ -83,14 +83,14 @@ internal sealed class PostgresLink : IProjectionLink
     {
         try
         {
-            // Released by hand: the pool would keep the session, and with it the lock.
+            // The pool keeps the session open, so the lock must be released explicitly.
             await using var command = new NpgsqlCommand("SELECT pg_advisory_unlock($1)", connection);
             command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = Lock });
             await command.ExecuteNonQueryAsync(CancellationToken.None);
         }
         catch (DbException)
         {
-            // The session is broken, and the lock with it.
+            // The session is broken, which has released the lock.
         }
         catch (InvalidOperationException)
         {

@@ -4,110 +4,105 @@ using Coordination.Workers;
 
 namespace Coordination.Operations;
 
-/// <summary>The statements that keep the list.</summary>
-internal sealed class ProjectionWrites
+/// <summary>The statements that maintain the run list.</summary>
+internal sealed class ProjectionWrites(SqlDialect dialect)
 {
-    private static readonly string[] Columns =
-    [
-        .. RunColumns.All.Split(", "),
-        "duration_ms",
-        "questions",
-        "tags",
-        "search",
-        "total_calls",
-        "total_micro_usd",
-    ];
-    private readonly SqlDialect sql;
-    private readonly string upsert;
-    private readonly string remove;
-    private readonly string count;
-    private readonly string begin;
-    private readonly string move;
-
-    public ProjectionWrites(SqlDialect sql, bool postgres)
-    {
-        this.sql = sql;
-        string ValueOf(string column) => column == "search" && postgres ? "to_tsvector('simple', @search)" : "@" + column;
-        var columns = string.Join(", ", Columns);
-        var values = string.Join(", ", Columns.Select(ValueOf));
-        var changes = string.Join(", ", Columns.Skip(1).Select(column => $"{column} = excluded.{column}"));
-        upsert = $"INSERT INTO {sql.Table("monitor_run")} ({columns}) VALUES ({values}) ON CONFLICT (run_id) DO UPDATE SET {changes}";
-        remove = $"DELETE FROM {sql.Table("monitor_run")} WHERE {sql.AnyOf("run_id", "@runs")}";
-        count =
-            $"INSERT INTO {sql.Table("monitor_count")} (status, runs) VALUES (@status, @runs) ON CONFLICT (status) DO UPDATE SET runs = monitor_count.runs + excluded.runs";
-        begin =
-            $"INSERT INTO {sql.Table("monitor_projection")} (name, position, version, filled, changed_at) VALUES ('runs', @position, @version, @filled, {sql.Now}) "
-            + "ON CONFLICT (name) DO UPDATE SET position = excluded.position, version = excluded.version, filled = excluded.filled, fill_at = NULL, fill_id = NULL, "
-            + "changed_at = excluded.changed_at";
-        move =
-            $"UPDATE {sql.Table("monitor_projection")} SET position = @position, version = @version, filled = @filled, fill_at = @fill_at, fill_id = @fill_id, "
-            + $"changed_at = {sql.Now} WHERE name = 'runs'";
-    }
-
     public Statement Begin(long position, long version) =>
-        new(begin, ("position", position, ColumnKind.Int64), ("version", version, ColumnKind.Int64), ("filled", false, ColumnKind.Bool));
-
-    public Statement Move(ProjectionState state) =>
-        new(
-            move,
-            ("position", state.Position, ColumnKind.Int64),
-            ("version", state.Version, ColumnKind.Int64),
-            ("filled", state.Filled, ColumnKind.Bool),
-            ("fill_at", state.FillAt, ColumnKind.Time),
-            ("fill_id", state.FillId, ColumnKind.Uuid)
+        Build(
+            $"""
+            INSERT INTO coordination.monitor_projection (name, position, version, filled, changed_at) VALUES ('runs', {position}, {version}, {false}, {Sql.Now})
+            ON CONFLICT (name) DO UPDATE SET position = excluded.position, version = excluded.version, filled = excluded.filled,
+              fill_at = NULL, fill_id = NULL, changed_at = excluded.changed_at
+            """
         );
 
-    public Statement Remove(Guid[] runs) => new(remove, ("runs", runs, ColumnKind.Uuid));
+    public Statement Move(ProjectionState state) =>
+        Build(
+            $"""
+            UPDATE coordination.monitor_projection SET position = {state.Position}, version = {state.Version}, filled = {state.Filled},
+              fill_at = {state.FillAt}, fill_id = {state.FillId}, changed_at = {Sql.Now}
+            WHERE name = 'runs'
+            """
+        );
 
-    /// <summary>So many runs more, or fewer, have a status. One row per status, always in the same order.</summary>
+    public Statement Remove(Guid[] runs) => Build($"DELETE FROM coordination.monitor_run WHERE run_id {runs:in}");
+
+    /// <summary>Adjusts the run count of each status, always in the same order.</summary>
     public IEnumerable<Statement> Count(IReadOnlyDictionary<string, long> changes) =>
         changes
             .Where(change => change.Value != 0)
             .OrderBy(change => change.Key, StringComparer.Ordinal)
-            .Select(change => new Statement(count, ("status", change.Key, ColumnKind.Text), ("runs", change.Value, ColumnKind.Int64)));
+            .Select(change =>
+                Build(
+                    $"""
+                    INSERT INTO coordination.monitor_count (status, runs) VALUES ({change.Key}, {change.Value})
+                    ON CONFLICT (status) DO UPDATE SET runs = monitor_count.runs + excluded.runs
+                    """
+                )
+            );
 
-    public Statement Put(RunSummary run, RunSource source) =>
-        new(
-            upsert,
-            ("run_id", run.RunId, ColumnKind.Uuid),
-            ("tenant", run.Tenant, ColumnKind.Text),
-            ("name", run.Name, ColumnKind.Text),
-            ("status", run.Status, ColumnKind.Text),
-            ("reason", run.Reason, ColumnKind.Text),
-            ("requester", run.Requester, ColumnKind.Text),
-            ("business_scope", run.BusinessScope, ColumnKind.Text),
-            ("accepted_at", run.StartedAt, ColumnKind.Time),
-            ("updated_at", run.UpdatedAt, ColumnKind.Time),
-            ("deadline_at", run.DeadlineAt, ColumnKind.Time),
-            ("ended_at", run.EndedAt, ColumnKind.Time),
-            ("duration_ms", run.EndedAt is { } ended ? (long)(ended - run.StartedAt).TotalMilliseconds : null, ColumnKind.Int64),
-            ("failed_step", run.FailedStep, ColumnKind.Text),
-            ("failed_detail", run.FailedDetail, ColumnKind.Text),
-            ("steps_done", run.StepsDone, ColumnKind.Int32),
-            ("steps", run.Steps, ColumnKind.Int32),
-            ("retries", run.Retries, ColumnKind.Int32),
-            ("current_step", run.CurrentStep, ColumnKind.Text),
-            ("wait_kind", run.WaitKind, ColumnKind.Text),
-            ("waits_for", run.WaitsFor, ColumnKind.Text),
-            ("wait_ends_at", run.WaitEndsAt, ColumnKind.Time),
-            ("in_doubt", run.InDoubt, ColumnKind.Bool),
-            ("questions", RunProjection.Questions(source), ColumnKind.Int32),
-            ("agents", JsonSerializer.Serialize(run.Agents, MonitorJson.Options), ColumnKind.Text),
-            ("tokens", run.Tokens, ColumnKind.Int64),
-            ("cost_micro_usd", run.CostMicroUsd, ColumnKind.Int64),
-            ("costs", run is { OwnCost: { } own, TotalCost: { } total } ? $"{Numbers(own)} {Numbers(total)}" : null, ColumnKind.Text),
-            ("total_calls", run.TotalCost?.Calls ?? 0, ColumnKind.Int64),
-            ("total_micro_usd", run.TotalCost?.MicroUsd ?? run.CostMicroUsd, ColumnKind.Int64),
-            ("marks", RunMarks.ToJson(run.Marks), ColumnKind.Text),
-            ("stuck", run.Stuck, ColumnKind.Text),
-            ("version", run.Version, ColumnKind.Int64),
-            ("tags", RunWords.Terms(run, source.TraceId).ToArray(), ColumnKind.Text),
-            ("search", RunWords.Words(run), ColumnKind.Text)
-        );
+    public Statement Put(RunSummary run, RunSource source)
+    {
+        var row = RowOf(run, source);
+        var columns = Sql.Raw(string.Join(", ", row.Select(column => column.Name)));
+        var values = Sql.Join(", ", row.Select(column => column.Value));
+        var changes = Sql.Raw(string.Join(", ", row.Skip(1).Select(column => $"{column.Name} = excluded.{column.Name}")));
+        return Build($"INSERT INTO coordination.monitor_run ({columns}) VALUES ({values}) ON CONFLICT (run_id) DO UPDATE SET {changes}");
+    }
 
-    /// <summary>The form that <see cref="RunCost.Parse"/> reads.</summary>
+    /// <summary>Returns the columns of a run's row, the key first.</summary>
+    private Column[] RowOf(RunSummary run, RunSource source)
+    {
+        long? duration = run.EndedAt is { } ended ? (long)(ended - run.StartedAt).TotalMilliseconds : null;
+        var questions = RunProjection.Questions(source);
+        var agents = JsonSerializer.Serialize(run.Agents, MonitorJson.Options);
+        var costs = run is { OwnCost: { } own, TotalCost: { } total } ? $"{Numbers(own)} {Numbers(total)}" : null;
+        var (totalCalls, totalMicroUsd) = (run.TotalCost?.Calls ?? 0, run.TotalCost?.MicroUsd ?? run.CostMicroUsd);
+        var (marks, tags, words) = (RunMarks.ToJson(run.Marks), RunWords.Terms(run, source.TraceId), RunWords.Words(run));
+        return
+        [
+            new("run_id", $"{run.RunId}"),
+            new("tenant", $"{run.Tenant}"),
+            new("name", $"{run.Name}"),
+            new("status", $"{run.Status}"),
+            new("reason", $"{run.Reason}"),
+            new("requester", $"{run.Requester}"),
+            new("business_scope", $"{run.BusinessScope}"),
+            new("accepted_at", $"{run.StartedAt}"),
+            new("updated_at", $"{run.UpdatedAt}"),
+            new("deadline_at", $"{run.DeadlineAt}"),
+            new("ended_at", $"{run.EndedAt}"),
+            new("duration_ms", $"{duration}"),
+            new("failed_step", $"{run.FailedStep}"),
+            new("failed_detail", $"{run.FailedDetail}"),
+            new("steps_done", $"{run.StepsDone}"),
+            new("steps", $"{run.Steps}"),
+            new("retries", $"{run.Retries}"),
+            new("current_step", $"{run.CurrentStep}"),
+            new("wait_kind", $"{run.WaitKind}"),
+            new("waits_for", $"{run.WaitsFor}"),
+            new("wait_ends_at", $"{run.WaitEndsAt}"),
+            new("in_doubt", $"{run.InDoubt}"),
+            new("questions", $"{questions}"),
+            new("agents", $"{agents}"),
+            new("tokens", $"{run.Tokens}"),
+            new("cost_micro_usd", $"{run.CostMicroUsd}"),
+            new("costs", $"{costs}"),
+            new("total_calls", $"{totalCalls}"),
+            new("total_micro_usd", $"{totalMicroUsd}"),
+            new("marks", $"{marks}"),
+            new("stuck", $"{run.Stuck}"),
+            new("version", $"{run.Version}"),
+            new("tags", $"{tags}"),
+            new("search", dialect.IsSqlite ? (Sql)$"{words}" : (Sql)$"to_tsvector('simple', {words})"),
+        ];
+    }
+
+    private Statement Build(Sql command) => command.For(dialect);
+
+    /// <summary>Formats a sum for <see cref="RunCost.Parse"/>.</summary>
     private static string Numbers(Spend spend) =>
         string.Join(' ', spend.MicroUsd, spend.Tokens, spend.Calls, spend.UnknownCalls, spend.EstimatedCalls);
 
-    public SqlDialect Dialect => sql;
+    private readonly record struct Column(string Name, Sql Value);
 }

@@ -1,49 +1,46 @@
-using System.Data.Common;
 using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
 
-/// <summary>The columns of the list's table a <see cref="RunSummary"/> is read from.</summary>
+/// <summary>Reads a <see cref="RunSummary"/> from the list's table.</summary>
 internal static class RunColumns
 {
-    public const string All =
-        "run_id, tenant, name, status, reason, requester, business_scope, accepted_at, updated_at, deadline_at, ended_at, failed_step, failed_detail, "
-        + "steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version, costs, marks";
+    public static readonly Sql All = $"""
+        run_id, tenant, name, status, reason, requester, business_scope, accepted_at, updated_at, deadline_at, ended_at, failed_step, failed_detail,
+        steps_done, steps, retries, current_step, wait_kind, waits_for, wait_ends_at, in_doubt, stuck, agents, tokens, cost_micro_usd, version, costs, marks
+        """;
 
-    /// <summary>Number of columns in <see cref="All"/>; what a query adds stands behind them.</summary>
-    public const int Count = 28;
-
-    public static RunSummary Read(SqlDialect sql, DbDataReader row) =>
+    public static RunSummary Read(Row row) =>
         new RunSummary(
-            RunId: sql.ReadGuid(row, 0),
-            Tenant: row.GetString(1),
-            Name: row.GetString(2),
-            Status: row.GetString(3),
-            Reason: row.Text(4),
-            Requester: row.GetString(5),
-            BusinessScope: row.Text(6),
-            StartedAt: sql.ReadTime(row, 7),
-            UpdatedAt: sql.ReadTime(row, 8),
-            DeadlineAt: sql.Time(row, 9),
-            EndedAt: sql.Time(row, 10),
-            FailedStep: row.Text(11),
-            FailedDetail: row.Text(12),
-            StepsDone: row.GetInt32(13),
-            Steps: row.GetInt32(14),
-            Retries: row.GetInt32(15),
-            CurrentStep: row.Text(16),
-            WaitKind: row.Text(17),
-            WaitsFor: row.Text(18),
-            WaitEndsAt: sql.Time(row, 19),
-            InDoubt: row.GetBoolean(20),
-            Stuck: row.Text(21),
-            Agents: row.Texts(22),
-            Tokens: row.GetInt64(23),
-            CostMicroUsd: row.GetInt64(24),
-            Version: row.GetInt64(25)
+            RunId: row.Id("run_id"),
+            Tenant: row.Text("tenant"),
+            Name: row.Text("name"),
+            Status: row.Text("status"),
+            Reason: row.TextOrNull("reason"),
+            Requester: row.Text("requester"),
+            BusinessScope: row.TextOrNull("business_scope"),
+            StartedAt: row.Time("accepted_at"),
+            UpdatedAt: row.Time("updated_at"),
+            DeadlineAt: row.TimeOrNull("deadline_at"),
+            EndedAt: row.TimeOrNull("ended_at"),
+            FailedStep: row.TextOrNull("failed_step"),
+            FailedDetail: row.TextOrNull("failed_detail"),
+            StepsDone: row.Int("steps_done"),
+            Steps: row.Int("steps"),
+            Retries: row.Int("retries"),
+            CurrentStep: row.TextOrNull("current_step"),
+            WaitKind: row.TextOrNull("wait_kind"),
+            WaitsFor: row.TextOrNull("waits_for"),
+            WaitEndsAt: row.TimeOrNull("wait_ends_at"),
+            InDoubt: row.Bool("in_doubt"),
+            Stuck: row.TextOrNull("stuck"),
+            Agents: row.Texts("agents"),
+            Tokens: row.Long("tokens"),
+            CostMicroUsd: row.Long("cost_micro_usd"),
+            Version: row.Long("version")
         )
         {
-            Marks = RunMarks.Parse(row.Text(27)),
-        }.With(RunCost.Parse(row.Text(26)));
+            Marks = RunMarks.Parse(row.TextOrNull("marks")),
+        }.With(RunCost.Parse(row.TextOrNull("costs")));
 }

@@ -1,140 +1,148 @@
-using System.Globalization;
 using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>Conditions as SQL over the list's table. Every value is a parameter.</summary>
-internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset now)
+/// <summary>Translates conditions into SQL over the list's table. Every value is a parameter.</summary>
+internal sealed class RunFilterSql(SqlDialect dialect, bool postgres, DateTimeOffset now)
 {
-    /// <summary>The index of terms is meant to be used: the status is asked for as a term, too, so that one index finds all of it.</summary>
+    /// <summary>The digits of an id in reverse order, as in <c>ix_monitor_run_backwards</c>.</summary>
+    private static readonly Sql ReversedId = $"(reverse(replace(run_id::text, '-', '')) COLLATE \"C\")";
+
+    private static readonly Sql Failures = Sql.Raw(
+        $"'{HistoryEvents.StepRetry}', '{HistoryEvents.StepFailed}', '{HistoryEvents.CompensationRetry}', '{HistoryEvents.CompensationFailed}'"
+    );
+
+    public RunFilterSql(SqlDialect dialect, DateTimeOffset now)
+        : this(dialect, !dialect.IsSqlite, now) { }
+
+    /// <summary>Whether a status is searched as a term, so that the index of terms serves the whole filter.</summary>
     public bool ByTerms { get; init; }
 
-    /// <summary>The digits of an id from the last to the first, as <c>ix_monitor_run_backwards</c> has them.</summary>
-    private const string Backwards = "(reverse(replace(run_id::text, '-', '')) COLLATE \"C\")";
+    /// <summary>Returns the conjunction of the conditions, which is true if there are none.</summary>
+    public Sql All(IReadOnlyList<RunCondition> conditions) =>
+        conditions.Count == 0 ? Sql.Raw(postgres ? "true" : "1 = 1") : Sql.Join(" AND ", conditions.Select(Of));
 
-    private const string Failures =
-        $"'{HistoryEvents.StepRetry}', '{HistoryEvents.StepFailed}', '{HistoryEvents.CompensationRetry}', '{HistoryEvents.CompensationFailed}'";
+    /// <summary>Returns the text of <see cref="All"/>, without its parameters.</summary>
+    public string Where(IReadOnlyList<RunCondition> conditions) => All(conditions).For(dialect).Text;
 
-    private readonly List<StatementParameter> parameters = [("now", now, ColumnKind.Time)];
-
-    public IReadOnlyList<StatementParameter> Parameters => parameters;
-
-    /// <summary>True when there is none.</summary>
-    public string Where(IReadOnlyList<RunCondition> conditions) =>
-        conditions.Count == 0 ? (postgres ? "true" : "1 = 1") : string.Join(" AND ", conditions.Select(Of));
-
-    public string Add(object value, ColumnKind kind)
+    private Sql Of(RunCondition condition)
     {
-        var name = "p" + parameters.Count.ToString(CultureInfo.InvariantCulture);
-        parameters.Add((name, value, kind));
-        return "@" + name;
-    }
-
-    private string Of(RunCondition condition)
-    {
-        var text = condition switch
+        var test = condition switch
         {
             RunCondition.Terms terms => Terms(terms.Any),
             RunCondition.Statuses statuses when ByTerms && postgres => Terms([
                 .. statuses.Any.Select(status => RunWords.Term("status", status)),
             ]),
-            RunCondition.Statuses statuses => statuses.Any is [var one]
-                ? $"status = {Add(one, ColumnKind.Text)}"
-                : sql.AnyOf("status", Add(statuses.Any.ToArray(), ColumnKind.Text)),
+            RunCondition.Statuses { Any: [var status] } => (Sql)$"status = {status}",
+            RunCondition.Statuses statuses => (Sql)$"status {statuses.Any:in}",
             RunCondition.Ids ids => Any(ids.Any, Id),
             RunCondition.Parents parents => Parents(parents.Any),
             RunCondition.Recorded recorded => Recorded(recorded),
-            RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, ColumnKind.Time)),
-            RunCondition.Numbers numbers => Any(numbers.Any, span => Between(numbers.Column, span, ColumnKind.Int64)),
+            RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, Parameter)),
+            RunCondition.Numbers numbers => Any(numbers.Any, span => Between(numbers.Column, span, Parameter)),
             RunCondition.Durations durations => Any(durations.Any, Duration),
-            RunCondition.Words { Id: { } id } words => $"{Words(words)} OR {Id(id)}",
+            RunCondition.Words { Id: { } id } words => Sql.Join(" OR ", [Words(words), Id(id)]),
             RunCondition.Words words => Words(words),
             _ => throw new InvalidOperationException($"{condition.GetType().Name} has no SQL."),
         };
-        // What is not known (a time of end that is not there yet) is not so.
-        return condition.Negated ? $"NOT coalesce(({text}), {(postgres ? "false" : "0")})" : $"({text})";
+        // A comparison with null, such as the end time of a running run, counts as false.
+        var no = Sql.Raw(postgres ? "false" : "0");
+        return condition.Negated ? (Sql)$"NOT coalesce(({test}), {no})" : (Sql)$"({test})";
     }
 
-    private static string Any<T>(IReadOnlyList<T> alternatives, Func<T, string> of) => string.Join(" OR ", alternatives.Select(of));
+    private static Sql Any<T>(IReadOnlyList<T> alternatives, Func<T, Sql> of) => Sql.Join(" OR ", alternatives.Select(of));
 
-    private string Terms(IReadOnlyList<string> any)
+    private Sql Terms(IReadOnlyList<string> any)
     {
         if (postgres)
-            return any is [_] ? $"tags @> {Add(any.ToArray(), ColumnKind.Text)}" : $"tags && {Add(any.ToArray(), ColumnKind.Text)}";
-        // The column is a JSON array: the term stands in it as it is written in JSON.
-        return Any(any, term => $"tags LIKE {Add("%" + Escaped(JsonSerializer.Serialize(term)) + "%", ColumnKind.Text)} ESCAPE '^'");
+            return any is [_] ? (Sql)$"tags @> {any}" : (Sql)$"tags && {any}";
+        // On SQLite the column is a JSON array, so the pattern is the term's JSON form.
+        string[] patterns = [.. any.Select(term => "%" + Escaped(JsonSerializer.Serialize(term)) + "%")];
+        return Any(patterns, pattern => $"tags LIKE {pattern} ESCAPE '^'");
     }
 
     // The parent's id is renamed, so that the conditions on ids apply to it.
-    private string Parents(IReadOnlyList<IdFragment> any) =>
-        $"run_id IN (SELECT child FROM (SELECT run_id AS child, parent_run_id AS run_id FROM {sql.Table("run_child")}) c WHERE {Any(any, Id)})";
+    private Sql Parents(IReadOnlyList<IdFragment> any)
+    {
+        var matches = Any(any, Id);
+        return $"run_id IN (SELECT child FROM (SELECT run_id AS child, parent_run_id AS run_id FROM coordination.run_child) c WHERE {matches})";
+    }
 
-    // Read from the source instead of the list's terms, so that it finds runs of earlier releases and calls of running steps.
-    private string Recorded(RunCondition.Recorded condition)
+    // Reads the source instead of the list's terms, so that it finds runs of earlier releases and calls of running steps.
+    private Sql Recorded(RunCondition.Recorded condition)
     {
         var (value, source) = condition.Field switch
         {
-            "model" => ("model", sql.Table("coord_v1_journal")),
-            "tool" => ("tool", $"{sql.Table("coord_v1_journal")} WHERE kind IN ('intent', 'outcome')"),
+            "model" => (Sql.Raw("model"), (Sql)$"coordination.coord_v1_journal"),
+            "tool" => (Sql.Raw("tool"), (Sql)$"coordination.coord_v1_journal WHERE kind IN ('intent', 'outcome')"),
             _ => (
-                postgres ? "CAST(detail AS json) ->> 'reason'" : "detail ->> 'reason'",
-                $"{sql.Table("coord_v1_history")} WHERE event IN ({Failures})"
+                Sql.Raw(postgres ? "CAST(detail AS json) ->> 'reason'" : "detail ->> 'reason'"),
+                (Sql)$"coordination.coord_v1_history WHERE event IN ({Failures})"
             ),
         };
+        var matches = Any(condition.Any, Matches);
         // The subquery has no column run_id, so that name means the listed run.
-        return $"EXISTS (SELECT 1 FROM (SELECT run_id AS of_run, lower({value}) AS name FROM {source}) e WHERE of_run = run_id AND ({Any(condition.Any, Matches)}))";
+        return $"EXISTS (SELECT 1 FROM (SELECT run_id AS of_run, lower({value}) AS name FROM {source}) e WHERE of_run = run_id AND ({matches}))";
 
-        string Matches(string name) =>
-            $"name = lower({Add(name, ColumnKind.Text)})"
-            + (condition.Field == "tool" ? $" OR name LIKE lower({Add(Escaped(name) + "@%", ColumnKind.Text)}) ESCAPE '^'" : "");
+        Sql Matches(string name)
+        {
+            var prefix = Escaped(name) + "@%";
+            var orPrefix = Sql.If(condition.Field == "tool", $" OR name LIKE lower({prefix}) ESCAPE '^'");
+            return $"name = lower({name}){orPrefix}";
+        }
     }
 
-    private string Id(IdFragment id)
+    private Sql Id(IdFragment id)
     {
-        var ends = new List<string>(2);
+        var ends = new List<Sql>(2);
         if (id.Begin.Length > 0)
-            ends.Add($"run_id BETWEEN {Add(id.Range.First, ColumnKind.Uuid)} AND {Add(id.Range.Last, ColumnKind.Uuid)}");
+            ends.Add($"run_id BETWEEN {id.Range.First} AND {id.Range.Last}");
         if (id.End.Length > 0)
             ends.Add(EndsWith(id.End));
-        return $"({string.Join(id.IsEither ? " OR " : " AND ", ends)})";
+        var test = Sql.Join(id.IsEither ? " OR " : " AND ", ends);
+        return $"({test})";
     }
 
-    // Read from its end an id is a beginning again, which an index has in order. Behind a digit comes no 'g'.
-    private string EndsWith(string digits)
+    // The suffix of an id is a prefix of the reversed id, which is indexed. 'g' sorts after every hexadecimal digit.
+    private Sql EndsWith(string digits)
     {
-        if (!postgres)
-            return $"replace(run_id, '-', '') LIKE {Add("%" + digits, ColumnKind.Text)}";
-        var backwards = new string([.. digits.Reverse()]);
-        return $"{Backwards} BETWEEN {Add(backwards, ColumnKind.Text)} AND {Add(backwards + "g", ColumnKind.Text)}";
+        var (pattern, first) = ("%" + digits, new string([.. digits.Reverse()]));
+        var last = first + "g";
+        return postgres ? (Sql)$"{ReversedId} BETWEEN {first} AND {last}" : (Sql)$"replace(run_id, '-', '') LIKE {pattern}";
     }
 
-    private string Words(RunCondition.Words words)
+    private Sql Words(RunCondition.Words words)
     {
         if (!postgres)
         {
-            var end = words.Whole ? " %" : "%";
-            return $"(' ' || search || ' ') LIKE {Add("% " + Escaped(words.Plain) + end, ColumnKind.Text)} ESCAPE '^'";
+            var pattern = "% " + Escaped(words.Plain) + (words.Whole ? " %" : "%");
+            return $"(' ' || search || ' ') LIKE {pattern} ESCAPE '^'";
         }
         var quoted = words.Plain.Split(' ').Select(word => $"'{word}'").ToList();
         var query = string.Join(" <-> ", quoted) + (words.Whole ? "" : ":*");
-        return $"search @@ to_tsquery('simple', {Add(query, ColumnKind.Text)})";
+        return $"search @@ to_tsquery('simple', {query})";
     }
 
-    private string Between<T>(string column, Interval<T> span, ColumnKind kind)
+    private static Sql Between<T>(string column, Interval<T> span, Func<T, Sql> parameter)
         where T : struct
     {
-        var ends = new List<string>(2);
+        var ends = new List<Sql>(2);
         if (span.From is { } from)
-            ends.Add($"{column} {(span.FromIncluded ? ">=" : ">")} {Add(from, kind)}");
+            ends.Add(Sql.Join(span.FromIncluded ? " >= " : " > ", [Sql.Raw(column), parameter(from)]));
         if (span.To is { } to)
-            ends.Add($"{column} {(span.ToIncluded ? "<=" : "<")} {Add(to, kind)}");
-        return "(" + string.Join(" AND ", ends) + ")";
+            ends.Add(Sql.Join(span.ToIncluded ? " <= " : " < ", [Sql.Raw(column), parameter(to)]));
+        var test = Sql.Join(" AND ", ends);
+        return $"({test})";
     }
 
-    // Of ended runs it is stored; of others it follows from when they began.
-    private string Duration(Interval<long> span)
+    private static Sql Parameter(long number) => $"{number}";
+
+    private static Sql Parameter(DateTimeOffset time) => $"{time}";
+
+    // An ended run has a stored duration. That of a running run follows from its start time.
+    private Sql Duration(Interval<long> span)
     {
         var began = new Interval<DateTimeOffset>(
             span.To is { } to ? now - TimeSpan.FromMilliseconds(to) : null,
@@ -142,8 +150,8 @@ internal sealed class RunFilterSql(SqlDialect sql, bool postgres, DateTimeOffset
             span.ToIncluded,
             span.FromIncluded
         );
-        return $"(ended_at IS NOT NULL AND {Between("duration_ms", span, ColumnKind.Int64)}) OR "
-            + $"(ended_at IS NULL AND {Between("accepted_at", began, ColumnKind.Time)})";
+        var (ended, running) = (Between("duration_ms", span, Parameter), Between("accepted_at", began, Parameter));
+        return $"(ended_at IS NOT NULL AND {ended}) OR (ended_at IS NULL AND {running})";
     }
 
     private static string Escaped(string text) =>

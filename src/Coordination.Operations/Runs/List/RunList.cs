@@ -4,32 +4,32 @@ using Coordination.Workers;
 namespace Coordination.Operations;
 
 /// <summary>
-/// Keeps the list of runs, as long as its link holds. 1. What has changed since the position is looked up in the order of commits. 2. Each of those runs is projected
-/// once, however much happened to it, from what is true of it now. 3. Rows, counts by status and position go into one transaction. A run projected twice is the same row.
+/// Maintains the run list while its link is open. It finds the runs that changed since its position, projects the current state of each once, and
+/// writes the rows, the counts by status and the new position in one transaction. Projecting a run again gives the same row.
 /// </summary>
 internal sealed class RunList(IProjectionLink link)
 {
-    /// <summary>Runs in one transaction.</summary>
+    /// <summary>The maximum number of runs in one transaction.</summary>
     public const int Batch = 500;
 
-    /// <summary>A database that crashed may have lost the last versions it gave: they are not given again.</summary>
+    /// <summary>A database crash may lose the last assigned versions. Skipping this many ensures that none is assigned twice.</summary>
     private const long VersionGap = 10_000;
 
-    private readonly ProjectionReads reads = new(link, link is PostgresLink);
-    private readonly ProjectionWrites writes = new(link.Dialect, link is PostgresLink);
-    private readonly MarkProjection marking = new(link, new ProjectionReads(link, link is PostgresLink));
+    private readonly ProjectionReads reads = new(link);
+    private readonly ProjectionWrites writes = new(link.Dialect);
+    private readonly MarkProjection marking = new(link, new ProjectionReads(link));
     private Dictionary<Guid, long> seen = [];
     private ProjectionState state = new(0, 0, Filled: false, null, null);
     private Guid swept;
 
     public ProjectionState State => state;
 
-    /// <summary>True: it begins anew, all runs have to be projected.</summary>
+    /// <summary>Loads the position. Returns true if the list must be rebuilt from all runs.</summary>
     public async Task<bool> OpenAsync(CancellationToken cancellationToken)
     {
         var stored = await reads.StateAsync(cancellationToken);
         var (settled, newest) = await reads.EndAsync(cancellationToken);
-        // A position ahead of the database: it was restored into another server, whose transactions have other numbers.
+        // A position ahead of the database means that it was restored into another server, which has other transaction ids.
         if (stored is not null && stored.Position <= newest)
         {
             state = stored with { Version = stored.Version + VersionGap };
@@ -40,7 +40,7 @@ internal sealed class RunList(IProjectionLink link)
         return true;
     }
 
-    /// <summary>Projects what has changed; returns how many runs.</summary>
+    /// <summary>Projects the runs that have changed, and returns their number.</summary>
     public async Task<int> FollowAsync(CancellationToken cancellationToken)
     {
         var (changed, next) = await reads.ChangedAsync(state.Position, cancellationToken);
@@ -50,7 +50,7 @@ internal sealed class RunList(IProjectionLink link)
         var after = state with { Position = next };
         if (fresh.Length == 0)
         {
-            // Nothing of ours happened in these transactions: the position may wait for something to be written with.
+            // These transactions changed no run, so the position is stored with the next write.
             state = after;
         }
         var chunks = fresh.Chunk(Batch).ToList();
@@ -60,7 +60,7 @@ internal sealed class RunList(IProjectionLink link)
         return fresh.Length;
     }
 
-    /// <summary>Projects some of the runs that were there before; false: there are none left.</summary>
+    /// <summary>Backfills one batch of older runs. Returns false if none are left.</summary>
     public async Task<bool> FillAsync(CancellationToken cancellationToken)
     {
         if (state.Filled)
@@ -77,21 +77,21 @@ internal sealed class RunList(IProjectionLink link)
         return true;
     }
 
-    /// <summary>Says of runs why they do not move, or (null) that they do.</summary>
+    /// <summary>Projects runs again, each with the reason why it is stuck, or null if it is not.</summary>
     public async Task MarkAsync(IReadOnlyDictionary<Guid, string?> reasons, CancellationToken cancellationToken)
     {
         foreach (var chunk in reasons.Keys.Chunk(Batch))
             await ProjectAsync(chunk, reasons, state, cancellationToken);
     }
 
-    /// <summary>Runs whose ballot was handed to people wait for them.</summary>
+    /// <summary>Updates the runs whose ballot has been escalated to people.</summary>
     public async Task HandOverAsync(CancellationToken cancellationToken)
     {
         if (await reads.HandedOverAsync(Batch, cancellationToken) is { Count: > 0 } runs)
             await ProjectAsync([.. runs], NoReasons, state, cancellationToken);
     }
 
-    /// <summary>Takes out what retention has removed: the oldest as long as there are any, and a piece of everything else.</summary>
+    /// <summary>Removes the runs that retention has deleted. It checks the oldest ended runs, and the next batch of all runs by id.</summary>
     public async Task<int> SweepAsync(CancellationToken cancellationToken)
     {
         var oldest = await RemoveMissingAsync(await reads.OldestEndedAsync(Batch, cancellationToken), cancellationToken);

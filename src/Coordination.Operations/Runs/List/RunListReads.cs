@@ -30,11 +30,10 @@ public sealed record FacetValue(string Value, long Count);
 /// <summary>Reads the list.</summary>
 internal sealed class RunListReads(Reads reads)
 {
-    private const int MostCounted = 10_000;
-    private const int MostValues = 12;
+    private const int MaxCounted = 10_000;
+    private const int MaxValues = 12;
     private const int Sample = 2_000;
-    private const int Enough = 200;
-    private readonly SqlDialect sql = reads.Dialect;
+    private const int MinSample = 200;
 
     public async Task<(IReadOnlyList<RunSummary> Rows, RunPlace? Next)> PageAsync(
         IReadOnlyList<RunCondition> conditions,
@@ -45,7 +44,7 @@ internal sealed class RunListReads(Reads reads)
         CancellationToken cancellationToken
     )
     {
-        var queries = new RunListSql(sql, reads.IsPostgres, conditions, asOf);
+        var queries = new RunListSql(reads.Dialect, conditions, asOf);
         var rows = await RowsAsync(queries, sort, after, size + 1, cancellationToken);
         var page = await WithWaitsAsync([.. rows.Take(size).Select(row => row.Run)], cancellationToken);
         return (page, rows.Count <= size ? null : new RunPlace(rows[size - 1].Key, page[^1].RunId, asOf));
@@ -53,13 +52,13 @@ internal sealed class RunListReads(Reads reads)
 
     public async Task<RunCount> CountAsync(IReadOnlyList<RunCondition> conditions, DateTimeOffset asOf, CancellationToken cancellationToken)
     {
-        var statement = new RunListSql(sql, reads.IsPostgres, conditions, asOf).Count(MostCounted + 1);
-        var count = (await reads.QueryAsync(statement, row => row.GetInt64(0), cancellationToken))[0];
-        return count > MostCounted ? new RunCount(MostCounted, true) : new RunCount(count, false);
+        var query = new RunListSql(reads.Dialect, conditions, asOf).Count(MaxCounted + 1);
+        var count = (await reads.QueryAsync(query, row => row.Long("runs"), cancellationToken))[0];
+        return count > MaxCounted ? new RunCount(MaxCounted, true) : new RunCount(count, false);
     }
 
-    /// <param name="conditions">Null: of no run, for the query cannot be read.</param>
-    /// <param name="tenants">Whose runs; null: everybody's.</param>
+    /// <param name="conditions">The query's conditions; null if the query is invalid.</param>
+    /// <param name="tenants">The tenants to include, or null for all.</param>
     /// <param name="asOf">What "now" means in the conditions.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     public async Task<RunFacets> FacetsAsync(
@@ -78,7 +77,7 @@ internal sealed class RunListReads(Reads reads)
             ).Total;
         if (conditions is null)
             return new RunFacets(counts, stuck, [], [], [], []);
-        var queries = new RunListSql(sql, reads.IsPostgres, [.. conditions, .. within], asOf);
+        var queries = new RunListSql(reads.Dialect, [.. conditions, .. within], asOf);
         var rows = (await SampleAsync(queries, cancellationToken)).Select(row => row.Run).ToList();
         return new RunFacets(
             counts,
@@ -90,20 +89,20 @@ internal sealed class RunListReads(Reads reads)
         );
     }
 
-    /// <summary>Runs of the whole system by status, as the projection counts them: exact, and nothing has to be counted.</summary>
+    /// <summary>Returns the exact number of all runs by status, from the projection's counters.</summary>
     public async Task<IReadOnlyDictionary<string, long>> StatusesAsync(CancellationToken cancellationToken)
     {
         var counted = (
             await reads.QueryAsync(
-                new Statement($"SELECT status, runs FROM {sql.Table("monitor_count")}"),
-                row => (Status: row.GetString(0), Runs: row.GetInt64(1)),
+                $"SELECT status, runs FROM coordination.monitor_count",
+                row => (Status: row.Text("status"), Runs: row.Long("runs")),
                 cancellationToken
             )
         ).ToDictionary(row => row.Status, row => row.Runs, StringComparer.Ordinal);
         return RunStatuses.All.ToDictionary(status => status, status => counted.GetValueOrDefault(status), StringComparer.Ordinal);
     }
 
-    /// <summary>Runs of some tenants by status, each number up to 10,000: nobody keeps them.</summary>
+    /// <summary>Counts the runs of some tenants by status, each up to 10,000. There are no counters by tenant.</summary>
     private async Task<IReadOnlyDictionary<string, long>> StatusesAsync(
         IReadOnlyList<RunCondition> within,
         DateTimeOffset asOf,
@@ -119,29 +118,25 @@ internal sealed class RunListReads(Reads reads)
     public async Task<long> StuckAsync(CancellationToken cancellationToken) =>
         (
             await reads.QueryAsync(
-                new Statement($"SELECT count(*) FROM {sql.Table("monitor_run")} WHERE stuck IS NOT NULL"),
-                row => row.GetInt64(0),
+                $"SELECT count(*) AS runs FROM coordination.monitor_run WHERE stuck IS NOT NULL",
+                row => row.Long("runs"),
                 cancellationToken
             )
         )[0];
 
     public Task<RunSummary?> FindAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.FindAsync(
-            new Statement($"SELECT {RunColumns.All} FROM {sql.Table("monitor_run")} WHERE run_id = @run", ("run", runId, ColumnKind.Uuid)),
-            row => RunColumns.Read(sql, row),
+            $"SELECT {RunColumns.All} FROM coordination.monitor_run WHERE run_id = {runId}",
+            RunColumns.Read,
             cancellationToken
         );
 
-    /// <summary>Rows that changed after a version, the oldest change first.</summary>
+    /// <summary>Returns the rows that changed after a version, the oldest change first.</summary>
     public async Task<IReadOnlyList<RunSummary>> ChangedAsync(long version, int limit, CancellationToken cancellationToken) =>
         await WithWaitsAsync(
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT {RunColumns.All} FROM {sql.Table("monitor_run")} WHERE version > @version ORDER BY version LIMIT @limit",
-                    ("version", version, ColumnKind.Int64),
-                    ("limit", (long)limit, ColumnKind.Int64)
-                ),
-                row => RunColumns.Read(sql, row),
+                $"SELECT {RunColumns.All} FROM coordination.monitor_run WHERE version > {version} ORDER BY version LIMIT {limit}",
+                RunColumns.Read,
                 cancellationToken
             ),
             cancellationToken
@@ -159,15 +154,12 @@ internal sealed class RunListReads(Reads reads)
             return runs;
         var waits = (
             await reads.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, step_id, status, reason, waits_for FROM {sql.Table("coord_v1_waits")} WHERE {sql.AnyOf("run_id", "@runs")}",
-                    ("runs", waiting, ColumnKind.Uuid)
-                ),
+                $"SELECT run_id, step_id, status, reason, waits_for FROM coordination.coord_v1_waits WHERE run_id {waiting:in}",
                 row =>
                     (
-                        Step: (sql.ReadGuid(row, 0), (string?)row.GetString(1)),
-                        Kind: WaitKinds.Of(row.GetString(2), row.GetString(3)),
-                        For: row.GetString(4)
+                        Step: (row.Id("run_id"), (string?)row.Text("step_id")),
+                        Kind: WaitKinds.Of(row.Text("status"), row.Text("reason")),
+                        For: row.Text("waits_for")
                     ),
                 cancellationToken
             )
@@ -186,7 +178,7 @@ internal sealed class RunListReads(Reads reads)
         ];
     }
 
-    private async Task<IReadOnlyList<Row>> RowsAsync(
+    private async Task<IReadOnlyList<SortedRun>> RowsAsync(
         RunListSql queries,
         RunSort sort,
         RunPlace? after,
@@ -195,47 +187,44 @@ internal sealed class RunListReads(Reads reads)
     )
     {
         if (queries.IsIndexed(sort))
-            return await RunAsync(queries.Page(sort, after, rows, PageWay.Ordered), sort, cancellationToken);
-        var near = await RunAsync(queries.Page(sort, after, rows, PageWay.Window), sort, cancellationToken);
+            return await RunAsync(queries.Page(sort, after, rows, PageStrategy.Ordered), sort, cancellationToken);
+        var near = await RunAsync(queries.Page(sort, after, rows, PageStrategy.Window), sort, cancellationToken);
         if (near.Count == rows)
             return near;
         if (await EstimateAsync(queries, cancellationToken) > RunListSql.Frequent)
         {
-            near = await RunAsync(queries.Page(sort, after, rows, PageWay.Window, RunListSql.WideWindow), sort, cancellationToken);
+            near = await RunAsync(queries.Page(sort, after, rows, PageStrategy.Window, RunListSql.WideWindow), sort, cancellationToken);
             if (near.Count == rows)
                 return near;
         }
-        return await RunAsync(queries.Page(sort, after, rows, PageWay.Gathered), sort, cancellationToken);
+        return await RunAsync(queries.Page(sort, after, rows, PageStrategy.Gathered), sort, cancellationToken);
     }
 
-    private async Task<IReadOnlyList<Row>> SampleAsync(RunListSql queries, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SortedRun>> SampleAsync(RunListSql queries, CancellationToken cancellationToken)
     {
         if (queries.IsIndexed(RunSort.Default))
-            return await RunAsync(queries.Page(RunSort.Default, null, Sample, PageWay.Ordered), RunSort.Default, cancellationToken);
+            return await RunAsync(queries.Page(RunSort.Default, null, Sample, PageStrategy.Ordered), RunSort.Default, cancellationToken);
         var near = await RunAsync(
-            queries.Page(RunSort.Default, null, Sample, PageWay.Window, 2 * RunListSql.Window),
+            queries.Page(RunSort.Default, null, Sample, PageStrategy.Window, 2 * RunListSql.Window),
             RunSort.Default,
             cancellationToken
         );
-        // A few hundred say what there is to choose from; to gather all of a frequent value would take long.
-        return near.Count >= Enough || await EstimateAsync(queries, cancellationToken) > RunListSql.Frequent
+        // A few hundred runs suffice for the facets, and gathering all matches of a frequent value would be slow.
+        return near.Count >= MinSample || await EstimateAsync(queries, cancellationToken) > RunListSql.Frequent
             ? near
-            : await RunAsync(queries.Page(RunSort.Default, null, Sample, PageWay.Gathered), RunSort.Default, cancellationToken);
+            : await RunAsync(queries.Page(RunSort.Default, null, Sample, PageStrategy.Gathered), RunSort.Default, cancellationToken);
     }
 
     private async Task<double> EstimateAsync(RunListSql queries, CancellationToken cancellationToken)
     {
-        var plans = await reads.QueryAsync(queries.Estimate(), row => row.GetString(0), cancellationToken);
+        var plans = await reads.QueryAsync(queries.Estimate(), row => row.Text("QUERY PLAN"), cancellationToken);
         return JsonSerializer.Deserialize<JsonElement>(plans[0])[0].GetProperty("Plan").GetProperty("Plan Rows").GetDouble();
     }
 
-    private Task<IReadOnlyList<Row>> RunAsync(Statement statement, RunSort sort, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<SortedRun>> RunAsync(Sql query, RunSort sort, CancellationToken cancellationToken) =>
         reads.QueryAsync(
-            statement,
-            row => new Row(
-                RunColumns.Read(sql, row),
-                sort.Kind == ColumnKind.Time ? sql.ReadTime(row, RunColumns.Count) : row.GetInt64(RunColumns.Count)
-            ),
+            query,
+            row => new SortedRun(RunColumns.Read(row), sort.Kind == ColumnKind.Time ? row.Time("sort_key") : row.Long("sort_key")),
             cancellationToken
         );
 
@@ -246,8 +235,8 @@ internal sealed class RunListReads(Reads reads)
                 .Select(group => new FacetValue(group.Key, group.LongCount()))
                 .OrderByDescending(facet => facet.Count)
                 .ThenBy(facet => facet.Value, StringComparer.Ordinal)
-                .Take(MostValues),
+                .Take(MaxValues),
         ];
 
-    private sealed record Row(RunSummary Run, object Key);
+    private sealed record SortedRun(RunSummary Run, object Key);
 }

@@ -3,125 +3,141 @@ using Coordination.Persistence;
 namespace Coordination.Operations;
 
 /// <summary>
-/// The list's queries. On PostgreSQL a page of any filter is had in one of three ways, none of which leaves the choice to estimates: filters an index has in order are read
-/// from it; else the newest few thousand rows are looked through; else, because the filter is a rare one there, all that meets it is gathered from the index of terms and sorted.
+/// The queries of the run list. On PostgreSQL a page is read with an explicit <see cref="PageStrategy"/>, so that the query plan does not depend on
+/// estimates: from an index that has the filter's rows in order; otherwise from the first few thousand rows; otherwise from the index of terms.
 /// </summary>
-internal sealed class RunListSql(SqlDialect sql, bool postgres, IReadOnlyList<RunCondition> conditions, DateTimeOffset asOf)
+internal sealed class RunListSql(SqlDialect dialect, IReadOnlyList<RunCondition> conditions, DateTimeOffset asOf)
 {
-    /// <summary>Rows that are looked through in order before the filter counts as rare there.</summary>
+    /// <summary>The number of rows that are scanned in order before the filter counts as rare.</summary>
     public const int Window = 5_000;
 
-    /// <summary>Rows that are looked through where the filter is a frequent one, only not at the end that is asked for.</summary>
+    /// <summary>The number of rows that are scanned if the filter has many matches, but few in the first window.</summary>
     public const int WideWindow = 60_000;
 
-    /// <summary>To gather more rows than this takes longer than to look through <see cref="WideWindow"/>.</summary>
+    /// <summary>Gathering more rows than this takes longer than scanning <see cref="WideWindow"/>.</summary>
     public const int Frequent = 40_000;
 
-    private readonly string table = sql.Table("monitor_run");
-
-    /// <summary>An index has the rows of this filter in this order.</summary>
+    /// <summary>Whether an index has the rows of this filter in this order.</summary>
     public bool IsIndexed(RunSort sort) =>
-        !postgres
+        dialect.IsSqlite
         || RunOrder.Others(conditions, sort.Column) is []
         || (sort.Column == "accepted_at" && RunOrder.Others(conditions, sort.Column) is [RunCondition.Statuses]);
 
-    public Statement Page(RunSort sort, RunPlace? after, int rows, PageWay way, int window = Window)
+    /// <summary>Selects <see cref="RunColumns.All"/> and <c>sort_key</c>.</summary>
+    public Sql Page(RunSort sort, RunPlace? after, int rows, PageStrategy strategy, int window = Window)
     {
-        var filter = new RunFilterSql(sql, postgres, asOf) { ByTerms = way == PageWay.Gathered };
-        var limit = filter.Add((long)rows, ColumnKind.Int64);
-        var text = sort.IsByDuration
-            ? ByDuration(filter, sort, after, limit, way, window)
-            : $"SELECT {RunColumns.All}, {sort.Column} FROM {ByColumn(filter, sort, after, limit, way, window)}";
-        return new Statement(text, [.. filter.Parameters]);
+        var filter = new RunFilterSql(dialect, asOf) { ByTerms = strategy == PageStrategy.Gathered };
+        Sql limit = $"LIMIT {rows}";
+        if (sort.IsByDuration)
+            return ByDuration(filter, sort, after, limit, strategy, window);
+        var (column, source) = (Sql.Raw(sort.Column), ByColumn(filter, sort, after, limit, strategy, window));
+        return $"SELECT {RunColumns.All}, {column} AS sort_key FROM {source}";
     }
 
-    public Statement Count(int most)
+    /// <summary>Selects the number of matches, up to a limit, as <c>runs</c>.</summary>
+    public Sql Count(int limit)
     {
-        var filter = new RunFilterSql(sql, postgres, asOf) { ByTerms = conditions.Count > 1 };
-        var text =
-            $"SELECT count(*) FROM (SELECT 1 FROM {table} WHERE {filter.Where(conditions)} LIMIT {filter.Add((long)most, ColumnKind.Int64)}) r";
-        return new Statement(text, [.. filter.Parameters]);
+        var matches = new RunFilterSql(dialect, asOf) { ByTerms = conditions.Count > 1 }.All(conditions);
+        return $"SELECT count(*) AS runs FROM (SELECT 1 FROM coordination.monitor_run WHERE {matches} LIMIT {limit}) r";
     }
 
-    /// <summary>PostgreSQL's own estimate of how many rows meet the filter: nothing is read for it.</summary>
-    public Statement Estimate()
+    /// <summary>Asks PostgreSQL's planner how many rows match. The query reads no rows.</summary>
+    public Sql Estimate()
     {
-        var filter = new RunFilterSql(sql, postgres, asOf) { ByTerms = true };
-        var text = $"EXPLAIN (FORMAT JSON) SELECT 1 FROM {table} WHERE {filter.Where(conditions)}";
-        return new Statement(text, [.. filter.Parameters]);
+        var matches = new RunFilterSql(dialect, asOf) { ByTerms = true }.All(conditions);
+        return $"EXPLAIN (FORMAT JSON) SELECT 1 FROM coordination.monitor_run WHERE {matches}";
     }
 
-    private string ByColumn(RunFilterSql filter, RunSort sort, RunPlace? after, string limit, PageWay way, int window)
+    private Sql ByColumn(RunFilterSql filter, RunSort sort, RunPlace? after, Sql limit, PageStrategy strategy, int window)
     {
-        var order = $"ORDER BY {sort.Column} {sort.Direction}, run_id {sort.Direction}";
-        var beyond = after is null
-            ? ""
-            : $" AND ({sort.Column}, run_id) {sort.Beyond} ({filter.Add(after.Key, sort.Kind)}, {filter.Add(after.RunId, ColumnKind.Uuid)})";
+        var (order, beyond) = (OrderBy(sort.Column, sort), Beyond(sort, after));
         if (
-            way == PageWay.Ordered
-            && postgres
+            strategy == PageStrategy.Ordered
+            && !dialect.IsSqlite
             && RunOrder.Others(conditions, sort.Column) is [RunCondition.Statuses { Any: [_, _, ..] several }]
         )
         {
-            // One status at a time is in order, several are not.
-            var bounds = filter.Where(RunOrder.Bounds(conditions, sort.Column));
+            // The index is ordered within one status, so each status gets its own subquery.
+            var bounds = filter.All(RunOrder.Bounds(conditions, sort.Column));
             var parts = several.Select(status =>
-                $"(SELECT * FROM {table} WHERE status = {filter.Add(status, ColumnKind.Text)} AND {bounds}{beyond} {order} LIMIT {limit})"
+                (Sql)$"(SELECT * FROM coordination.monitor_run WHERE status = {status} AND {bounds}{beyond} {order} {limit})"
             );
-            return $"({string.Join(" UNION ALL ", parts)}) r {order} LIMIT {limit}";
+            var union = Sql.Join(" UNION ALL ", parts);
+            return $"({union}) r {order} {limit}";
         }
-        return Filtered(filter, sort, beyond, order, limit, way, window);
+        return Filtered(filter, sort, beyond, limit, strategy, window);
     }
 
-    private string Filtered(RunFilterSql filter, RunSort sort, string beyond, string order, string limit, PageWay way, int window) =>
-        way switch
-        {
-            PageWay.Window => $"(SELECT * FROM {table} WHERE {filter.Where(RunOrder.Bounds(conditions, sort.Column))}{beyond} {order} "
-                + $"LIMIT {filter.Add((long)window, ColumnKind.Int64)}) r WHERE {filter.Where(RunOrder.Others(conditions, sort.Column))} {order} LIMIT {limit}",
-            // A sum is no column: the index that has the order does not offer itself.
-            PageWay.Gathered => $"{table} WHERE {filter.Where(conditions)}{beyond} "
-                + $"ORDER BY {sort.Column} + {(sort.Kind == ColumnKind.Time ? "interval '0'" : "0")} {sort.Direction}, run_id {sort.Direction} LIMIT {limit}",
-            _ => $"{table} WHERE {filter.Where(conditions)}{beyond} {order} LIMIT {limit}",
-        };
-
-    // Runs that go on take longer with every moment: theirs follows from when they began, and two indexes have the two kinds in order.
-    private string ByDuration(RunFilterSql filter, RunSort sort, RunPlace? after, string limit, PageWay way, int window)
+    private Sql Filtered(RunFilterSql filter, RunSort sort, Sql beyond, Sql limit, PageStrategy strategy, int window)
     {
-        var (ended, open) = (" AND ended_at IS NOT NULL", "");
-        if (after is not null)
+        var order = OrderBy(sort.Column, sort);
+        if (strategy == PageStrategy.Window)
         {
-            var lasted = (long)after.Key;
-            var id = filter.Add(after.RunId, ColumnKind.Uuid);
-            ended += $" AND (duration_ms, run_id) {sort.Beyond} ({filter.Add(lasted, ColumnKind.Int64)}, {id})";
-            // What has lasted as many whole milliseconds began between these two moments.
-            var (from, to) = (Began(lasted + 1), Began(lasted));
-            open =
-                $" AND ({(sort.Descending ? $"accepted_at > {to}" : $"accepted_at <= {from}")} OR "
-                + $"(accepted_at > {from} AND accepted_at <= {to} AND run_id {sort.Beyond} {id}))";
+            var bounds = filter.All(RunOrder.Bounds(conditions, sort.Column));
+            var others = filter.All(RunOrder.Others(conditions, sort.Column));
+            return $"(SELECT * FROM coordination.monitor_run WHERE {bounds}{beyond} {order} LIMIT {window}) r WHERE {others} {order} {limit}";
         }
-        var elapsed = postgres
-            ? "CAST(floor(extract(epoch FROM CAST(@now AS timestamptz) - accepted_at) * 1000) AS bigint)"
-            : "(@now - accepted_at) / 1000";
-        var oldestFirst = sort.Descending ? "ASC" : "DESC";
-        return $"SELECT {RunColumns.All}, lasted FROM (SELECT * FROM (SELECT {RunColumns.All}, duration_ms AS lasted FROM "
-            + $"{Filtered(filter, sort, ended, $"ORDER BY duration_ms {sort.Direction}, run_id {sort.Direction}", limit, way, window)}) a "
-            + $"UNION ALL SELECT * FROM (SELECT {RunColumns.All}, {elapsed} AS lasted FROM {table} "
-            + $"WHERE ended_at IS NULL AND {filter.Where(conditions)}{open} ORDER BY accepted_at {oldestFirst}, run_id {sort.Direction} LIMIT {limit}) b) r "
-            + $"ORDER BY lasted {sort.Direction}, run_id {sort.Direction} LIMIT {limit}";
-
-        string Began(long ms) => filter.Add(asOf - TimeSpan.FromMilliseconds(ms), ColumnKind.Time);
+        // Adding zero prevents the planner from choosing the index that has the order.
+        if (strategy == PageStrategy.Gathered)
+            order = OrderBy(sort.Column + (sort.Kind == ColumnKind.Time ? " + interval '0'" : " + 0"), sort);
+        var matches = filter.All(conditions);
+        return $"coordination.monitor_run WHERE {matches}{beyond} {order} {limit}";
     }
+
+    // The duration of a running run follows from its start time. Ended and running runs are read from two indexes and merged.
+    private Sql ByDuration(RunFilterSql filter, RunSort sort, RunPlace? after, Sql limit, PageStrategy strategy, int window)
+    {
+        var beyond = Beyond(sort, after);
+        var ended = Filtered(filter, sort, $" AND ended_at IS NOT NULL{beyond}", limit, strategy, window);
+        var (matches, runningBeyond) = (filter.All(conditions), after is null ? Sql.Empty : RunningBeyond(sort, after));
+        var elapsed = dialect.IsSqlite
+            ? (Sql)$"({asOf} - accepted_at) / 1000"
+            : (Sql)$"CAST(floor(extract(epoch FROM CAST({asOf} AS timestamptz) - accepted_at) * 1000) AS bigint)";
+        var byStart = Sql.Raw($"ORDER BY accepted_at {(sort.Descending ? "ASC" : "DESC")}, run_id {sort.Direction}");
+        var order = OrderBy("sort_key", sort);
+        return $"""
+            SELECT {RunColumns.All}, sort_key FROM (
+              SELECT * FROM (SELECT {RunColumns.All}, duration_ms AS sort_key FROM {ended}) a
+              UNION ALL
+              SELECT * FROM (SELECT {RunColumns.All}, {elapsed} AS sort_key FROM coordination.monitor_run
+                WHERE ended_at IS NULL AND {matches}{runningBeyond} {byStart} {limit}) b) r
+            {order} {limit}
+            """;
+    }
+
+    /// <summary>Returns the condition for the rows after a cursor.</summary>
+    private static Sql Beyond(RunSort sort, RunPlace? after)
+    {
+        if (after is null)
+            return Sql.Empty;
+        var (column, beyond) = (Sql.Raw(sort.Column), Sql.Raw(sort.Beyond));
+        var key = after.Key is DateTimeOffset time ? (Sql)$"{time}" : (Sql)$"{(long)after.Key}";
+        return $" AND ({column}, run_id) {beyond} ({key}, {after.RunId})";
+    }
+
+    /// <summary>Returns the condition for the running runs after a cursor in the order of durations.</summary>
+    private Sql RunningBeyond(RunSort sort, RunPlace after)
+    {
+        // A run with the cursor's duration in whole milliseconds started between these two times.
+        var duration = (long)after.Key;
+        var (from, to) = (asOf - TimeSpan.FromMilliseconds(duration + 1), asOf - TimeSpan.FromMilliseconds(duration));
+        var outside = sort.Descending ? (Sql)$"accepted_at > {to}" : (Sql)$"accepted_at <= {from}";
+        var beyond = Sql.Raw(sort.Beyond);
+        return $" AND ({outside} OR (accepted_at > {from} AND accepted_at <= {to} AND run_id {beyond} {after.RunId}))";
+    }
+
+    private static Sql OrderBy(string key, RunSort sort) => Sql.Raw($"ORDER BY {key} {sort.Direction}, run_id {sort.Direction}");
 }
 
 /// <summary>How a page is read.</summary>
-internal enum PageWay
+internal enum PageStrategy
 {
-    /// <summary>As the database likes, in the end by an index that has filter and order.</summary>
+    /// <summary>Uses an index that serves both the filter and the order.</summary>
     Ordered,
 
-    /// <summary>The first rows in order are looked through.</summary>
+    /// <summary>Scans the first rows in order, and filters them.</summary>
     Window,
 
-    /// <summary>All that meets the filter is gathered and sorted.</summary>
+    /// <summary>Gathers all matching rows, and sorts them.</summary>
     Gathered,
 }

@@ -1,15 +1,14 @@
-using System.Data.Common;
 using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>What the list's row is made from: the run's own row, the state of its steps, sums over history and journal.</summary>
+/// <summary>The stored state of a run and its steps, from which its row in the list is computed.</summary>
 internal sealed record RunSource
 {
-    public const string Columns =
-        "run_id, row_version, tenant, name, status, reason, requester, business_scope, accepted_at, deadline_at, ended_at, failed_step, steps, trace_parent";
+    public static readonly Sql Columns =
+        $"run_id, row_version, tenant, name, status, reason, requester, business_scope, accepted_at, deadline_at, ended_at, failed_step, steps, trace_parent";
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 
@@ -31,26 +30,26 @@ internal sealed record RunSource
 
     public string? TraceId => TraceParent?.Split('-') is [_, { Length: 32 } trace, ..] ? trace : null;
 
-    public static RunSource Read(SqlDialect sql, DbDataReader row) =>
+    public static RunSource Read(Row row) =>
         new()
         {
-            RunId = sql.ReadGuid(row, 0),
-            Tenant = row.GetString(2),
-            Name = row.GetString(3),
-            Status = row.GetString(4),
-            Reason = row.Text(5),
-            Requester = row.GetString(6),
-            BusinessScope = row.Text(7),
-            AcceptedAt = sql.ReadTime(row, 8),
-            DeadlineAt = sql.ReadTime(row, 9),
-            EndedAt = sql.Time(row, 10),
-            FailedStep = row.Text(11),
-            Steps = JsonSerializer.Deserialize<List<SourceStep>>(row.GetString(12), Json) ?? [],
-            TraceParent = row.Text(13),
+            RunId = row.Id("run_id"),
+            Tenant = row.Text("tenant"),
+            Name = row.Text("name"),
+            Status = row.Text("status"),
+            Reason = row.TextOrNull("reason"),
+            Requester = row.Text("requester"),
+            BusinessScope = row.TextOrNull("business_scope"),
+            AcceptedAt = row.Time("accepted_at"),
+            DeadlineAt = row.Time("deadline_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            FailedStep = row.TextOrNull("failed_step"),
+            Steps = JsonSerializer.Deserialize<List<SourceStep>>(row.Text("steps"), Json) ?? [],
+            TraceParent = row.TextOrNull("trace_parent"),
         };
 }
 
-/// <summary>A step as its run's row has it, as far as the list needs it.</summary>
+/// <summary>The part of a step's stored state that the list needs.</summary>
 internal sealed record SourceStep(
     string Id,
     string AgentType,
@@ -65,7 +64,7 @@ internal sealed record SourceStep(
     string? QuestionId = null
 );
 
-/// <summary>What is summed over a run's history and journal.</summary>
+/// <summary>Totals from a run's history and journal.</summary>
 internal sealed record RunSums(DateTimeOffset? LastAt, int Retries, long Tokens, long CostMicroUsd)
 {
     public static RunSums None { get; } = new(null, 0, 0, 0);

@@ -7,7 +7,7 @@ namespace Coordination.Operations;
 internal sealed record StepActivity(Guid RunId, string StepId)
 {
     /// <summary>The SQL condition for a record of a model call.</summary>
-    public const string IsModelCall = $"(tool = '{StopScopes.Models}' OR tool LIKE '{StopScopes.Models}@%')";
+    public static readonly Sql IsModelCall = Sql.Raw($"(tool = '{StopScopes.Models}' OR tool LIKE '{StopScopes.Models}@%')");
 
     public long Records { get; init; }
     public long Answers { get; init; }
@@ -24,42 +24,55 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     public string? Divergence { get; init; }
 
     /// <summary>Excludes the records that only a replay reads, so that they do not count toward the limits of a page.</summary>
-    public const string IsNotHistory = $"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')";
+    public static readonly Sql IsNotHistory = Sql.Raw($"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')");
 
     /// <summary>A record's result. That of an intent is a part of the history.</summary>
-    public const string ResultWithoutHistory = $"CASE WHEN kind <> '{JournalKind.Intent}' THEN result END";
+    public static readonly Sql ResultWithoutHistory = Sql.Raw($"CASE WHEN kind <> '{JournalKind.Intent}' THEN result END");
+
+    private static readonly Sql IsAnswer = $"model IS NOT NULL";
+
+    private static readonly Sql Totals = Sql.Join(
+        ", ",
+        [
+            Sum("answers", IsAnswer),
+            Sum("input_tokens", IsAnswer, "input_tokens"),
+            Sum("output_tokens", IsAnswer, "output_tokens"),
+            Sum("sleeps", Sql.Raw($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")),
+            Sum("truncated_answers", HasNote(AnswerNotes.Truncated)),
+            Sum("empty_answers", HasNote(AnswerNotes.Empty)),
+            Sum("diverged_answers", HasNote(AnswerNotes.Diverged)),
+            Sum("records", IsNotHistory),
+            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END) AS divergence"),
+        ]
+    );
 
     public static async Task<ILookup<Guid, StepActivity>> ReadAsync(IQueries link, Guid[] runs, CancellationToken cancellationToken)
     {
-        const string Answer = "model IS NOT NULL";
-        static string Sum(string condition, string value = "1") =>
-            $"CAST(coalesce(sum(CASE WHEN {condition} THEN {value} END), 0) AS bigint)";
-        static string Noted(string note) => Sum($"{Answer} AND detail LIKE '%{note}%'");
-        var sql = link.Dialect;
         var steps = await link.QueryAsync(
-            new Statement(
-                $"""
-                SELECT run_id, step_id, {Sum(Answer)}, {Sum(Answer, "input_tokens")}, {Sum(Answer, "output_tokens")},
-                  {Sum($"kind = 'decision' AND (tool = 'sleep' OR tool LIKE '{MessageTake.WaitPrefix}%')")},
-                  {Noted(AnswerNotes.Truncated)}, {Noted(AnswerNotes.Empty)}, {Noted(AnswerNotes.Diverged)}, {Sum(IsNotHistory)},
-                  min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END)
-                FROM {sql.Table("coord_v1_journal")} WHERE {sql.AnyOf("run_id", "@runs")} AND NOT compensating
-                GROUP BY run_id, step_id ORDER BY min(seq)
-                """,
-                ("runs", runs, ColumnKind.Uuid)
-            ),
-            row => new StepActivity(sql.ReadGuid(row, 0), row.GetString(1))
+            $"""
+            SELECT run_id, step_id, {Totals} FROM coordination.coord_v1_journal WHERE run_id {runs:in} AND NOT compensating
+            GROUP BY run_id, step_id ORDER BY min(seq)
+            """,
+            row => new StepActivity(row.Id("run_id"), row.Text("step_id"))
             {
-                Answers = row.GetInt64(2),
-                InputTokens = row.GetInt64(3),
-                OutputTokens = row.GetInt64(4),
-                Sleeps = row.GetInt64(5),
-                Noted = (row.GetInt64(6), row.GetInt64(7), row.GetInt64(8)),
-                Records = row.GetInt64(9),
-                Divergence = row.Text(10),
+                Answers = row.Long("answers"),
+                InputTokens = row.Long("input_tokens"),
+                OutputTokens = row.Long("output_tokens"),
+                Sleeps = row.Long("sleeps"),
+                Noted = (row.Long("truncated_answers"), row.Long("empty_answers"), row.Long("diverged_answers")),
+                Records = row.Long("records"),
+                Divergence = row.TextOrNull("divergence"),
             },
             cancellationToken
         );
         return steps.ToLookup(step => step.RunId);
     }
+
+    private static Sql Sum(string name, Sql condition, string value = "1")
+    {
+        var (alias, term) = (Sql.Raw(name), Sql.Raw(value));
+        return $"CAST(coalesce(sum(CASE WHEN {condition} THEN {term} END), 0) AS bigint) AS {alias}";
+    }
+
+    private static Sql HasNote(string note) => Sql.Join(" AND ", [IsAnswer, Sql.Raw($"detail LIKE '%{note}%'")]);
 }

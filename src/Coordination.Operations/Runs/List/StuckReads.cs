@@ -3,69 +3,68 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Operations;
 
-/// <summary>Gathers <see cref="StuckFacts"/>: seven small queries for many runs at once, all by keys.</summary>
+/// <summary>Reads the <see cref="StuckFacts"/> of many runs at once, with a few small queries by key.</summary>
 internal sealed class StuckReads(IQueries queries)
 {
-    private const int MostMessages = 5_000;
-    private readonly SqlDialect sql = queries.Dialect;
+    private const int MaxMessages = 5_000;
+    private static readonly Sql Needs = Sql.Raw(StepNeeds.Words);
 
     public async Task<IReadOnlyList<StuckFacts>> OfAsync(IReadOnlyList<RunSource> runs, CancellationToken cancellationToken)
     {
         Guid[] ids = [.. runs.Select(run => run.RunId)];
         if (ids.Length == 0)
             return [];
-        var byRun = new StatementParameter("runs", ids, ColumnKind.Uuid);
-        var now = (await queries.QueryAsync(new Statement($"SELECT {sql.Now}"), row => sql.ReadTime(row, 0), cancellationToken))[0];
+        var now = (await queries.QueryAsync($"SELECT {Sql.Now} AS read_at", row => row.Time("read_at"), cancellationToken))[0];
         var steps = (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT s.run_id, s.step_id, s.status, s.attempt, s.agent_type, s.wait_ends_at, s.waiting_on, p.undone_by FROM {sql.Table("coord_v1_steps")} s "
-                        + $"JOIN {sql.Table("coord_v1_plan_steps")} p ON p.run_id = s.run_id AND p.step_id = s.step_id WHERE {sql.AnyOf("s.run_id", "@runs")} "
-                        + "AND s.status IN ('dispatched', 'retry-wait', 'input-wait', 'ballot-wait', 'compensating', 'compensation-wait')",
-                    byRun
-                ),
-                row => new Row(
-                    sql.ReadGuid(row, 0),
-                    row.GetString(1),
-                    row.GetString(2),
-                    row.GetInt32(3),
-                    row.GetString(4),
-                    sql.Time(row, 5),
-                    row.Text(6),
-                    row.Text(7)
+                $"""
+                SELECT s.run_id, s.step_id, s.status, s.attempt, s.agent_type, s.wait_ends_at, s.waiting_on, p.undone_by
+                FROM coordination.coord_v1_steps s JOIN coordination.coord_v1_plan_steps p ON p.run_id = s.run_id AND p.step_id = s.step_id
+                WHERE s.run_id {ids:in} AND s.status IN ('dispatched', 'retry-wait', 'input-wait', 'ballot-wait', 'compensating', 'compensation-wait')
+                """,
+                row => new ActiveStep(
+                    row.Id("run_id"),
+                    row.Text("step_id"),
+                    row.Text("status"),
+                    row.Int("attempt"),
+                    row.Text("agent_type"),
+                    row.TimeOrNull("wait_ends_at"),
+                    row.TextOrNull("waiting_on"),
+                    row.TextOrNull("undone_by")
                 ),
                 cancellationToken
             )
         ).ToLookup(step => step.RunId);
         var claims = (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, step_id, attempt, owner, claimed_at, expires_at, {StepNeeds.Words} FROM {sql.Table("coord_v1_claims")} c "
-                        + $"WHERE state = 'open' AND {sql.AnyOf("run_id", "@runs")}",
-                    byRun
-                ),
+                $"""
+                SELECT run_id, step_id, attempt, owner, claimed_at, expires_at, {Needs} AS needs FROM coordination.coord_v1_claims c
+                WHERE state = 'open' AND run_id {ids:in}
+                """,
                 row =>
                     (
-                        Key: (sql.ReadGuid(row, 0), row.GetString(1), row.GetInt32(2)),
-                        Claim: new StuckClaim(row.Text(3), sql.ReadTime(row, 4), sql.ReadTime(row, 5), row.Text(6))
+                        Key: (row.Id("run_id"), row.Text("step_id"), row.Int("attempt")),
+                        Claim: new StuckClaim(
+                            row.TextOrNull("owner"),
+                            row.Time("claimed_at"),
+                            row.Time("expires_at"),
+                            row.TextOrNull("needs")
+                        )
                     ),
                 cancellationToken
             )
         ).ToLookup(row => row.Key, row => row.Claim);
         var last = (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT run_id, max(at) FROM {sql.Table("coord_v1_history")} WHERE {sql.AnyOf("run_id", "@runs")} GROUP BY run_id",
-                    byRun
-                ),
-                row => (RunId: sql.ReadGuid(row, 0), At: sql.ReadTime(row, 1)),
+                $"SELECT run_id, max(at) AS last_at FROM coordination.coord_v1_history WHERE run_id {ids:in} GROUP BY run_id",
+                row => (RunId: row.Id("run_id"), At: row.Time("last_at")),
                 cancellationToken
             )
         ).ToDictionary(row => row.RunId, row => row.At);
-        var unsent = await UnsentAsync(byRun, cancellationToken);
-        var parked = await ParkedAsync(byRun, cancellationToken);
+        var unsent = await UnsentAsync(ids, cancellationToken);
+        var parked = await ParkedAsync(ids, cancellationToken);
         var all = steps.SelectMany(group => group).ToList();
-        var timers = await TimersAsync([.. all.SelectMany(Tokens), .. ids.Select(LookAfterCalled)], cancellationToken);
+        var timers = await TimersAsync([.. all.SelectMany(Tokens), .. ids.Select(ChildRunTimer)], cancellationToken);
         var ballots = await BallotsAsync(all, cancellationToken);
         var agents = await AgentsAsync([.. all.Select(Agent).Distinct(StringComparer.Ordinal)], now, cancellationToken);
         return
@@ -91,7 +90,7 @@ internal sealed class StuckReads(IQueries queries)
                             BallotOf(step) is { } ballot ? ballots.GetValueOrDefault(ballot) : null
                         )),
                 ],
-                WaitsForCalled = timers.ContainsKey(LookAfterCalled(run.RunId)),
+                WaitsForCalled = timers.ContainsKey(ChildRunTimer(run.RunId)),
                 WaitsForLocks = run.Steps.Any(WaitsForLocks),
                 Unsent = [.. unsent[run.RunId]],
                 Parked = [.. parked[run.RunId]],
@@ -99,67 +98,68 @@ internal sealed class StuckReads(IQueries queries)
         ];
     }
 
-    private async Task<ILookup<Guid, UnsentMessage>> UnsentAsync(StatementParameter byRun, CancellationToken cancellationToken) =>
+    private async Task<ILookup<Guid, UnsentMessage>> UnsentAsync(Guid[] runs, CancellationToken cancellationToken) =>
         (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT group_id, message_type, endpoint, created_at, attempts, last_error FROM {sql.Table("outbox")} "
-                        // In the embedded form a row stays until its receiver has committed: handed over it has left.
-                        + $"WHERE ordered AND {sql.AnyOf("group_id", "@runs")} AND token IS NULL AND handed_over_at IS NULL LIMIT @limit",
-                    byRun,
-                    ("limit", (long)MostMessages, ColumnKind.Int64)
-                ),
+                // In embedded mode a row stays until its consumer commits, so a row that was handed over counts as sent.
+                $"""
+                SELECT group_id, message_type, endpoint, created_at, attempts, last_error FROM coordination.outbox
+                WHERE ordered AND group_id {runs:in} AND token IS NULL AND handed_over_at IS NULL LIMIT {MaxMessages}
+                """,
                 row =>
                     (
-                        RunId: sql.ReadGuid(row, 0),
-                        Message: new UnsentMessage(row.GetString(1), row.GetString(2), sql.ReadTime(row, 3), row.GetInt32(4), row.Text(5))
+                        RunId: row.Id("group_id"),
+                        Message: new UnsentMessage(
+                            row.Text("message_type"),
+                            row.Text("endpoint"),
+                            row.Time("created_at"),
+                            row.Int("attempts"),
+                            row.TextOrNull("last_error")
+                        )
                     ),
                 cancellationToken
             )
         ).ToLookup(row => row.RunId, row => row.Message);
 
-    private async Task<ILookup<Guid, ParkedMessage>> ParkedAsync(StatementParameter byRun, CancellationToken cancellationToken) =>
+    private async Task<ILookup<Guid, ParkedMessage>> ParkedAsync(Guid[] runs, CancellationToken cancellationToken) =>
         (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT group_id, id, message_type, endpoint, reason FROM {sql.Table("dead_letter")} "
-                        + $"WHERE group_id IS NOT NULL AND {sql.AnyOf("group_id", "@runs")} AND state = 'open' ORDER BY id LIMIT @limit",
-                    byRun,
-                    ("limit", (long)MostMessages, ColumnKind.Int64)
-                ),
+                $"""
+                SELECT group_id, id, message_type, endpoint, reason FROM coordination.dead_letter
+                WHERE group_id IS NOT NULL AND group_id {runs:in} AND state = 'open' ORDER BY id LIMIT {MaxMessages}
+                """,
                 row =>
                     (
-                        RunId: sql.ReadGuid(row, 0),
-                        Letter: new ParkedMessage(row.GetInt64(1), row.GetString(2), row.GetString(3), row.GetString(4))
+                        RunId: row.Id("group_id"),
+                        Message: new ParkedMessage(row.Long("id"), row.Text("message_type"), row.Text("endpoint"), row.Text("reason"))
                     ),
                 cancellationToken
             )
-        ).ToLookup(row => row.RunId, row => row.Letter);
+        ).ToLookup(row => row.RunId, row => row.Message);
 
-    private async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> TimersAsync(Guid[] tokens, CancellationToken cancellationToken) =>
-        (
-            await queries.QueryAsync(
-                new Statement(
-                    $"SELECT token, due_at FROM {sql.Table("outbox")} WHERE token IS NOT NULL AND {sql.AnyOf("token", "@tokens")}",
-                    ("tokens", tokens.Distinct().ToArray(), ColumnKind.Uuid)
-                ),
-                row => (Token: sql.ReadGuid(row, 0), DueAt: sql.ReadTime(row, 1)),
-                cancellationToken
-            )
-        ).ToDictionary(row => row.Token, row => row.DueAt);
+    private async Task<IReadOnlyDictionary<Guid, DateTimeOffset>> TimersAsync(Guid[] tokens, CancellationToken cancellationToken)
+    {
+        var distinct = tokens.Distinct();
+        var timers = await queries.QueryAsync(
+            $"SELECT token, due_at FROM coordination.outbox WHERE token IS NOT NULL AND token {distinct:in}",
+            row => (Token: row.Id("token"), DueAt: row.Time("due_at")),
+            cancellationToken
+        );
+        return timers.ToDictionary(row => row.Token, row => row.DueAt);
+    }
 
-    private async Task<IReadOnlyDictionary<Guid, StuckBallot>> BallotsAsync(IReadOnlyList<Row> steps, CancellationToken cancellationToken)
+    private async Task<IReadOnlyDictionary<Guid, StuckBallot>> BallotsAsync(
+        IReadOnlyList<ActiveStep> steps,
+        CancellationToken cancellationToken
+    )
     {
         Guid[] ids = [.. steps.Select(BallotOf).OfType<Guid>()];
         if (ids.Length == 0)
             return new Dictionary<Guid, StuckBallot>();
         return (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT ballot_id, status, ends_at FROM {sql.Table("coord_v1_ballots")} WHERE {sql.AnyOf("ballot_id", "@ballots")}",
-                    ("ballots", ids, ColumnKind.Uuid)
-                ),
-                row => (Id: sql.ReadGuid(row, 0), Ballot: new StuckBallot(row.GetString(1) != "decided", sql.Time(row, 2))),
+                $"SELECT ballot_id, status, ends_at FROM coordination.coord_v1_ballots WHERE ballot_id {ids:in}",
+                row => (Id: row.Id("ballot_id"), Ballot: new StuckBallot(row.Text("status") != "decided", row.TimeOrNull("ends_at"))),
                 cancellationToken
             )
         ).ToDictionary(row => row.Id, row => row.Ballot);
@@ -171,49 +171,44 @@ internal sealed class StuckReads(IQueries queries)
         CancellationToken cancellationToken
     )
     {
-        var none = types.ToDictionary(type => type, _ => new AgentPresence(0, null, 0), StringComparer.Ordinal);
+        var presence = types.ToDictionary(type => type, _ => new AgentPresence(0, null, 0), StringComparer.Ordinal);
         if (types.Length == 0)
-            return none;
-        var byType = new StatementParameter("types", types, ColumnKind.Text);
+            return presence;
         var seen = await queries.QueryAsync(
-            new Statement(
-                $"SELECT agent_type, last_seen_at, interval_ms FROM {sql.Table("coord_v1_agents")} WHERE {sql.AnyOf("agent_type", "@types")}",
-                byType
-            ),
-            row => (Type: row.GetString(0), At: sql.ReadTime(row, 1), IntervalMs: row.Long(2)),
+            $"SELECT agent_type, last_seen_at, interval_ms FROM coordination.coord_v1_agents WHERE agent_type {types:in}",
+            row => (Type: row.Text("agent_type"), At: row.Time("last_seen_at"), IntervalMs: row.LongOrNull("interval_ms")),
             cancellationToken
         );
         var working = (
             await queries.QueryAsync(
-                new Statement(
-                    $"SELECT agent_type, count(*) FROM {sql.Table("coord_v1_claims")} WHERE state = 'open' AND owner IS NOT NULL AND expires_at > (SELECT {sql.Now}) "
-                        + $"AND {sql.AnyOf("agent_type", "@types")} GROUP BY agent_type",
-                    byType
-                ),
-                row => (Type: row.GetString(0), Count: (int)row.GetInt64(1)),
+                $"""
+                SELECT agent_type, count(*) AS claims FROM coordination.coord_v1_claims
+                WHERE state = 'open' AND owner IS NOT NULL AND expires_at > (SELECT {Sql.Now}) AND agent_type {types:in} GROUP BY agent_type
+                """,
+                row => (Type: row.Text("agent_type"), Count: (int)row.Long("claims")),
                 cancellationToken
             )
         ).ToDictionary(row => row.Type, row => row.Count, StringComparer.Ordinal);
         foreach (var instances in seen.GroupBy(instance => instance.Type, StringComparer.Ordinal))
         {
-            none[instances.Key] = new AgentPresence(
+            presence[instances.Key] = new AgentPresence(
                 instances.Count(instance => Heartbeats.IsAlive(now - instance.At, instance.IntervalMs)),
                 instances.Max(instance => instance.At),
                 working.GetValueOrDefault(instances.Key),
                 instances.MaxBy(instance => instance.At).IntervalMs
             );
         }
-        return none;
+        return presence;
     }
 
     private static bool WaitsForLocks(SourceStep step) => WaitKinds.IsHeldBack(step.Status, step.Wait?.Reason);
 
-    private static string Agent(Row step) => StepWords.IsUndone(step.Status) ? step.UndoneBy ?? step.AgentType : step.AgentType;
+    private static string Agent(ActiveStep step) => StepWords.IsUndone(step.Status) ? step.UndoneBy ?? step.AgentType : step.AgentType;
 
-    private static Guid LookAfterCalled(Guid runId) => new RunTimer(RunTimerKind.Called).Token(runId);
+    private static Guid ChildRunTimer(Guid runId) => new RunTimer(RunTimerKind.Called).Token(runId);
 
-    // One timer looks after all that is under way; runs of earlier releases have one for each attempt.
-    private static IEnumerable<Guid> Tokens(Row step) =>
+    // One timer covers all running attempts of a run. Runs of earlier releases have one timer for each attempt.
+    private static IEnumerable<Guid> Tokens(ActiveStep step) =>
         step.Status switch
         {
             StepWords.Dispatched or StepWords.Compensating =>
@@ -231,9 +226,9 @@ internal sealed class StuckReads(IQueries queries)
     internal static Guid? BallotOf(string status, string? waitingOn) =>
         status == StepWords.BallotWait && waitingOn?.Split(' ') is [.., var id] && Guid.TryParse(id, out var ballot) ? ballot : null;
 
-    private static Guid? BallotOf(Row step) => BallotOf(step.Status, step.WaitingOn);
+    private static Guid? BallotOf(ActiveStep step) => BallotOf(step.Status, step.WaitingOn);
 
-    private sealed record Row(
+    private sealed record ActiveStep(
         Guid RunId,
         string StepId,
         string Status,
