@@ -15,7 +15,7 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 answers. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --unit, Chromium, its fonts and Python's pika with apt-get if these are missing.
+Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer and Python's pika with apt-get if these are missing.
 
   --all           every test except the long forms, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
@@ -157,6 +157,11 @@ install_browser() {
 # One of the manual's agents is in Python.
 install_pika() {
     /usr/bin/python3 -c 'import pika' 2>/dev/null || install_packages "install Python 3 with pika" python3 python3-pika
+}
+
+# The tests of the command line start a private connection pooler.
+install_pgbouncer() {
+    command -v pgbouncer >/dev/null || [ -x /usr/sbin/pgbouncer ] || install_packages "install PgBouncer" pgbouncer
 }
 
 install_native_servers() {
@@ -304,6 +309,7 @@ choose_servers
 prepare_servers
 install_browser
 install_pika
+install_pgbouncer
 build
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi
 code=0

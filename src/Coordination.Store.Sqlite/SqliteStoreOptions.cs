@@ -17,10 +17,14 @@ public sealed class SqliteStoreOptions
 
     public RetentionOptions Retention { get; } = new();
 
+    /// <summary>Whether opening a missing file fails instead of creating it.</summary>
+    internal bool MustExist { get; set; }
+
     internal string ConnectionString =>
         new SqliteConnectionStringBuilder
         {
             DataSource = Path,
+            Mode = MustExist ? SqliteOpenMode.ReadWrite : SqliteOpenMode.ReadWriteCreate,
             DefaultTimeout = Math.Max(1, (int)LockTimeout.TotalSeconds),
             ForeignKeys = true,
         }.ConnectionString;

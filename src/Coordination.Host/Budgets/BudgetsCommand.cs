@@ -109,7 +109,7 @@ internal static class BudgetsCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var views = new BudgetViews(office.Database);
+                var views = new BudgetViews(office.Views);
                 var open = await views.OpenAlertsAsync(cancellationToken);
                 var holds = await views.HoldsAsync(cancellationToken);
                 var budgets = (await office.Budgets.ListAsync(cancellationToken)).Select(BudgetSummary.Of).ToList();

@@ -3,7 +3,7 @@ using Npgsql;
 namespace Coordination.Host.Budgets;
 
 /// <summary>Tells a person who waits for a run when a budget begins to hold it.</summary>
-internal sealed class HoldReporter(NpgsqlDataSource database, Guid runId, Action<string> print)
+internal sealed class HoldReporter(IQueries database, Guid runId, Action<string> print)
 {
     private IReadOnlyList<HoldingBudget> reported = [];
     private bool mayRead = true;

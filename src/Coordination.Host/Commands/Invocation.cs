@@ -27,18 +27,20 @@ internal sealed class Invocation
         Arguments.GetValue(GlobalOptions.ConnectTimeout) is { } seconds ? TimeSpan.FromSeconds(seconds) : absent;
 
     /// <summary>The settings from file, environment and command line, checked.</summary>
-    public HostSettings Settings(Needs needs, params (string Name, string? Value)[] more) =>
-        SettingsReader.Read(
-            SettingsReader.Configuration(
-                Terminal,
-                [
-                    (SettingNames.Broker, Arguments.GetValue(GlobalOptions.Broker)),
-                    (SettingNames.Database, Arguments.GetValue(GlobalOptions.Database)),
-                    .. more,
-                ]
-            ),
-            needs
+    public HostSettings Settings(Needs needs, params (string Name, string? Value)[] more)
+    {
+        var configuration = SettingsReader.Configuration(
+            Terminal,
+            [
+                (SettingNames.Broker, Arguments.GetValue(GlobalOptions.Broker)),
+                (SettingNames.Database, Arguments.GetValue(GlobalOptions.Database)),
+                .. more,
+            ]
         );
+        if (needs.HasFlag(Needs.Database) && DatabaseFile.PathOf(configuration[SettingNames.Database]) is not null)
+            EmbeddedCommands.ThrowIfRefused(Arguments);
+        return SettingsReader.Read(configuration, needs);
+    }
 
     /// <summary>Makes a command run its body with one <see cref="Invocation"/> and turns what it throws into message and exit code.</summary>
     public static void Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task<int>> body) =>

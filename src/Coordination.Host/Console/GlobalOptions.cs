@@ -17,7 +17,7 @@ internal static class GlobalOptions
         new("--database")
         {
             Description =
-                "PostgreSQL connection string, \"Host=...;Database=...;Username=...;Password=...\". Setting Coordination:Database.",
+                "PostgreSQL connection string, \"Host=...;Database=...;Username=...;Password=...\", or a SQLite file. Setting Coordination:Database.",
             HelpName = "CONNECTION",
             Recursive = true,
         };

@@ -106,6 +106,8 @@ internal static class HostCommand
         // Before any server is waited for: who has set something wrong learns all of it at once.
         app.Services.GetService<IStartupValidator>()?.Validate();
         await Servers.DatabaseAsync(invocation, settings, patience: null, Say, cancellationToken);
+        if (settings.Monitor.Enabled)
+            await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);
         foreach (var weakness in await DurabilityCheck.DatabaseAsync(settings, cancellationToken))
             log.Log(LogLevel.Warning, default, weakness, exception: null, (said, _) => said);
         var migrator = app.Services.GetRequiredService<SchemaMigrator>();

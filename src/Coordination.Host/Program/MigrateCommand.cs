@@ -28,6 +28,12 @@ internal static class MigrateCommand
             async (invocation, cancellationToken) =>
             {
                 var settings = invocation.Settings(Needs.Database);
+                if (settings.DatabaseFile is not null)
+                {
+                    // Only --check is allowed on a file, and opening the file checks its migrations.
+                    await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                    return Report(invocation, pending: []);
+                }
                 await Servers.DatabaseAsync(invocation, settings, patience: null, invocation.Output.Note, cancellationToken);
                 var services = new ServiceCollection();
                 services.AddLogging();
@@ -35,16 +41,15 @@ internal static class MigrateCommand
                 await using var provider = services.BuildServiceProvider();
                 var migrator = provider.GetRequiredService<SchemaMigrator>();
                 return invocation.Arguments.GetValue(check)
-                    ? await CheckAsync(invocation, migrator, cancellationToken)
+                    ? Report(invocation, await migrator.PendingAsync(cancellationToken))
                     : await ApplyAsync(invocation, settings, migrator, cancellationToken);
             }
         );
         return command;
     }
 
-    private static async Task<int> CheckAsync(Invocation invocation, SchemaMigrator migrator, CancellationToken cancellationToken)
+    private static int Report(Invocation invocation, IReadOnlyList<SchemaStep> pending)
     {
-        var pending = await migrator.PendingAsync(cancellationToken);
         invocation.Output.Show(
             new { pending },
             _ =>

@@ -47,6 +47,7 @@ internal static class MonitorCommand
                 );
                 MonitorHosting.ThrowIfOpen(settings.Monitor, MonitorHosting.Stage(settings));
                 await Servers.DatabaseAsync(invocation, settings, cancellationToken);
+                await PoolerCheck.ThrowIfPooledAsync(settings, cancellationToken);
                 await using var app = Compose(invocation, settings);
                 await app.Services.GetRequiredService<SchemaMigrator>().EnsureCurrentAsync(cancellationToken);
                 await app.StartAsync(cancellationToken);

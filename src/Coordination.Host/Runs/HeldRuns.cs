@@ -1,7 +1,6 @@
 using Coordination.Host.Serving;
 using Coordination.Sagas.Claims;
 using Coordination.Workers;
-using Npgsql;
 
 namespace Coordination.Host.Runs;
 
@@ -10,17 +9,6 @@ internal sealed class HeldRuns(Office office)
 {
     private readonly KnownStops known = office.KnownStops;
     private static readonly IReadOnlyDictionary<Guid, FleetStop> None = new Dictionary<Guid, FleetStop>(0);
-
-    // Whoever undoes a step may be of another type than whoever did it.
-    private const string Work = """
-        select r.run_id, coalesce(r.joined_run_id, r.run_id), r.tenant, r.transaction_id,
-          array(select distinct case when s.status in ('compensating', 'compensation-wait') then coalesce(p.undone_by, s.agent_type) else s.agent_type end
-            from coordination.coord_v1_steps s left join coordination.coord_v1_plan_steps p on p.run_id = s.run_id and p.step_id = s.step_id
-            where s.run_id = coalesce(r.joined_run_id, r.run_id) and s.waiting_on is not null),
-          array(select replace(s.waiting_on, 'ballot ', '')::uuid from coordination.coord_v1_steps s
-            where s.run_id = coalesce(r.joined_run_id, r.run_id) and s.status = 'ballot-wait')
-        from coordination.coord_v1_runs r where r.run_id = any($1)
-        """;
 
     /// <summary>Those of these runs that stand still, each with the stop that holds it up. It costs next to nothing while no stop is in force.</summary>
     public async Task<IReadOnlyDictionary<Guid, FleetStop>> OfAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken)
@@ -42,28 +30,43 @@ internal sealed class HeldRuns(Office office)
         CancellationToken cancellationToken
     )
     {
-        await using var command = office.Database.CreateCommand(Work);
-        command.Parameters.Add(new NpgsqlParameter<Guid[]> { TypedValue = [.. runs] });
-        await using var row = await command.ExecuteReaderAsync(cancellationToken);
-        var found = new List<(Guid, StoppableWork)>();
-        while (await row.ReadAsync(cancellationToken))
-        {
-            var run = row.GetGuid(1);
-            found.Add(
+        var found = await office.Views.QueryAsync(
+            $"""
+            select run_id, coalesce(joined_run_id, run_id) as actual, tenant, transaction_id
+            from coordination.coord_v1_runs where run_id {runs:in}
+            """,
+            row => (Asked: row.Id("run_id"), Id: row.Id("actual"), Tenant: row.Text("tenant"), Transaction: row.Id("transaction_id")),
+            cancellationToken
+        );
+        var ids = found.Select(run => run.Id).ToList();
+        // Another agent type may compensate a step.
+        var steps = await office.Views.QueryAsync(
+            $"""
+            select s.run_id, case when s.status = 'ballot-wait' then replace(s.waiting_on, 'ballot ', '') end as ballot,
+              coalesce(case when s.status in ('compensating', 'compensation-wait') then (
+                select p.undone_by from coordination.coord_v1_plan_steps p where p.run_id = s.run_id and p.step_id = s.step_id) end, s.agent_type) as agent
+            from coordination.coord_v1_steps s where s.run_id {ids:in} and s.waiting_on is not null
+            """,
+            row => (Run: row.Id("run_id"), Agent: row.Text("agent"), Ballot: row.TextOrNull("ballot")),
+            cancellationToken
+        );
+        var waiting = steps.ToLookup(step => step.Run);
+        return
+        [
+            .. found.Select(run =>
                 (
-                    row.GetGuid(0),
+                    run.Asked,
                     new StoppableWork
                     {
-                        RunId = run,
-                        Tenant = row.GetString(2),
-                        TransactionId = row.GetGuid(3),
-                        AgentTypes = row.GetFieldValue<string[]>(4),
-                        ClaimedAs = [run, .. row.GetFieldValue<Guid[]>(5)],
+                        RunId = run.Id,
+                        Tenant = run.Tenant,
+                        TransactionId = run.Transaction,
+                        AgentTypes = [.. waiting[run.Id].Select(step => step.Agent).Distinct(StringComparer.Ordinal)],
+                        ClaimedAs = [run.Id, .. waiting[run.Id].Select(step => step.Ballot).OfType<string>().Select(Guid.Parse)],
                         Since = known.ReadAt,
                     }
                 )
-            );
-        }
-        return found;
+            ),
+        ];
     }
 }

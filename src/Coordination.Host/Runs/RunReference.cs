@@ -1,6 +1,5 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
-using Npgsql;
 
 namespace Coordination.Host.Runs;
 
@@ -16,21 +15,21 @@ internal static class RunReference
     {
         if (Guid.TryParse(text, out var whole))
             return whole;
-        await using var command = office.Database.CreateCommand(
-            "select run_id from coordination.coord_v1_runs where run_id between $1 and $2 order by run_id limit 2"
+        var (first, last) = (Guid.Parse(text + Smallest[text.Length..]), Guid.Parse(text + Smallest.Replace('0', 'f')[text.Length..]));
+        var found = await office.Views.QueryAsync(
+            $"select run_id from coordination.coord_v1_runs where run_id between {first} and {last} order by run_id limit 2",
+            row => row.Id("run_id"),
+            cancellationToken
         );
-        command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = Guid.Parse(text + Smallest[text.Length..]) });
-        command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = Guid.Parse(text + Smallest.Replace('0', 'f')[text.Length..]) });
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        if (!await reader.ReadAsync(cancellationToken))
-            throw new CommandFailure(ExitCode.NotFound, $"There is no run whose id begins with {text}.");
-        var found = reader.GetGuid(0);
-        return await reader.ReadAsync(cancellationToken)
-            ? throw new CommandFailure(
+        return found switch
+        {
+            [] => throw new CommandFailure(ExitCode.NotFound, $"There is no run whose id begins with {text}."),
+            [var only] => only,
+            _ => throw new CommandFailure(
                 ExitCode.Usage,
-                $"Several run ids begin with {text}, such as {found} and {reader.GetGuid(0)}. Give a longer prefix."
-            )
-            : found;
+                $"Several run ids begin with {text}, such as {found[0]} and {found[1]}. Give a longer prefix."
+            ),
+        };
     }
 
     // The front of an id as it is written, of at least four digits.

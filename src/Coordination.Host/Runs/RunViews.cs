@@ -1,184 +1,143 @@
-using System.Text.Json;
-using Npgsql;
+using Coordination.Persistence;
 
 namespace Coordination.Host.Runs;
 
-/// <summary>Reads runs through the stable views <c>coord_v1_*</c>.</summary>
-internal sealed class RunViews(NpgsqlDataSource database)
+/// <summary>Reads runs through the stable views <c>coord_v1_*</c>, in SQL that both databases accept.</summary>
+internal sealed class RunViews(IQueries database)
 {
-    private const string Wait =
-        "left join lateral (select * from coordination.coord_v1_waits w where w.run_id = r.run_id offset 0) w on w.step_id = s.step_id";
+    private static readonly Sql OpenClaim =
+        $"left join coordination.coord_v1_claims c on c.run_id = s.run_id and c.step_id = s.step_id and c.attempt = s.attempt and c.state = 'open'";
 
-    private const string OpenClaim =
-        "left join coordination.coord_v1_claims c on c.run_id = s.run_id and c.step_id = s.step_id and c.attempt = s.attempt and c.state = 'open'";
+    private static readonly Sql IsHeld = $"c.expires_at > {Sql.Now}";
 
-    private const string IsHeld = "c.expires_at > clock_timestamp()";
+    private static readonly Sql BallotsForPeople = $"coordination.coord_v1_open_ballots b where b.status = 'people'";
 
-    private const string BallotsForPeople = "coordination.coord_v1_open_ballots b where b.status = 'people'";
-
-    private const string RunColumns = $"""
-        run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs, joined_run_id,
-        case when ended_at is null then (
-          select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
-          from coordination.coord_v1_steps s {OpenClaim} {Wait}
-          where s.run_id = coalesce(r.joined_run_id, r.run_id) and s.waiting_on is not null
-          order by s.status = 'pending' and w.reason is null, s.position limit 1) end,
-        not_compensated, tenant, priority, fairness_key
+    private static readonly Sql Runs = $"""
+        select run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs,
+          joined_run_id, not_compensated, tenant, priority, fairness_key,
+          case when ended_at is null then (
+            select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
+            from coordination.coord_v1_steps s {OpenClaim} {WaitsOf(Sql.Raw("r.run_id"))}
+            where s.run_id = coalesce(r.joined_run_id, r.run_id) and s.waiting_on is not null
+            order by s.status = 'pending' and w.reason is null, s.position limit 1) end as waits_for
+        from coordination.coord_v1_runs r
         """;
 
-    public async Task<IReadOnlyList<RunRow>> ListAsync(IReadOnlyCollection<string> statuses, int limit, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<RunRow>> ListAsync(IReadOnlyCollection<string> statuses, int limit, CancellationToken cancellationToken)
     {
-        await using var command = database.CreateCommand(
-            $"""
-            select {RunColumns} from coordination.coord_v1_runs r
-            where cardinality($1::text[]) = 0 or status = any($1)
-              or ('{RunStatus.Waiting}' = any($1) and ended_at is null
-                and (exists (select from coordination.coord_v1_steps s where s.run_id = r.run_id and s.question_id is not null)
-                  or run_id in (select b.run_id from {BallotsForPeople})))
-            order by accepted_at desc limit $2
-            """
-        );
-        command.Parameters.Add(new NpgsqlParameter<string[]> { TypedValue = [.. statuses] });
-        command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = limit });
-        return await ReadAsync(command, Run, cancellationToken);
+        Sql waiting = $"""
+            or (ended_at is null and (exists (select 1 from coordination.coord_v1_steps s where s.run_id = r.run_id and s.question_id is not null)
+              or run_id in (select b.run_id from {BallotsForPeople})))
+            """;
+        var orWaiting = Sql.If(statuses.Contains(RunStatus.Waiting, StringComparer.Ordinal), waiting);
+        var filter = Sql.If(statuses.Count > 0, $"where status {statuses:in} {orWaiting}");
+        return database.QueryAsync($"{Runs} {filter} order by accepted_at desc limit {limit}", Run, cancellationToken);
     }
 
-    /// <summary>What people are asked in these runs.</summary>
-    public async Task<IReadOnlyList<QuestionRow>> QuestionsAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken)
-    {
-        await using var command = database.CreateCommand(
-            "select run_id, step_id, question_id from coordination.coord_v1_steps where run_id = any($1) and question_id is not null order by run_id desc, position"
+    /// <summary>Lists the open questions of these runs.</summary>
+    public Task<IReadOnlyList<QuestionRow>> QuestionsAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken) =>
+        database.QueryAsync(
+            $"""
+            select run_id, step_id, question_id from coordination.coord_v1_steps
+            where run_id {runs:in} and question_id is not null order by run_id desc, position
+            """,
+            row => new QuestionRow(row.Id("run_id"), row.Text("step_id"), row.Text("question_id")),
+            cancellationToken
         );
-        command.Parameters.Add(new NpgsqlParameter<Guid[]> { TypedValue = [.. runs] });
-        return await ReadAsync(command, row => new QuestionRow(row.GetGuid(0), row.GetString(1), row.GetString(2)), cancellationToken);
-    }
 
     /// <summary>Lists the ballots of these runs that wait for a person.</summary>
-    public async Task<IReadOnlyList<Guid>> BallotsForPeopleAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken)
-    {
-        await using var command = database.CreateCommand(
-            $"select b.ballot_id from {BallotsForPeople} and b.run_id = any($1) order by b.run_id desc, b.opened_at"
+    public Task<IReadOnlyList<Guid>> BallotsForPeopleAsync(IReadOnlyCollection<Guid> runs, CancellationToken cancellationToken) =>
+        database.QueryAsync(
+            $"select b.ballot_id from {BallotsForPeople} and b.run_id {runs:in} order by b.run_id desc, b.opened_at",
+            row => row.Id("ballot_id"),
+            cancellationToken
         );
-        command.Parameters.Add(new NpgsqlParameter<Guid[]> { TypedValue = [.. runs] });
-        return await ReadAsync(command, row => row.GetGuid(0), cancellationToken);
-    }
 
-    public async Task<RunRow?> FindAsync(Guid runId, CancellationToken cancellationToken)
-    {
-        await using var command = Of(runId, $"select {RunColumns} from coordination.coord_v1_runs r where run_id = $1");
-        return await ReadAsync(command, Run, cancellationToken) is [var run, ..] ? run : null;
-    }
+    public Task<RunRow?> FindAsync(Guid runId, CancellationToken cancellationToken) =>
+        database.FindAsync($"{Runs} where run_id = {runId}", Run, cancellationToken);
 
-    public async Task<IReadOnlyList<StepRow>> StepsAsync(Guid runId, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<StepRow>> StepsAsync(Guid runId, CancellationToken cancellationToken)
     {
-        await using var command = Of(
-            runId,
+        Sql run = $"{runId}";
+        return database.QueryAsync(
             $"""
-            select s.step_id, s.agent_type, s.status, s.attempt, s.reason, s.detail,
-              coalesce(w.waits_for, s.waiting_on),
-              s.question_id, s.percent, s.note, s.in_doubt, s.started_at, s.ended_at, s.waited_ms, s.worked_ms,
-              case when c.owner is not null then c.claimed_at end, case when c.owner is not null then not {IsHeld} end, w.reason, w.ends_at
-            from (select $1 as run_id) r cross join coordination.coord_v1_steps s {OpenClaim} {Wait}
-            where s.run_id = $1 order by s.position
-            """
-        );
-        return await ReadAsync(command, Step, cancellationToken);
-    }
-
-    /// <summary>What happened to a run after the entry <paramref name="after"/>, in order.</summary>
-    public async Task<IReadOnlyList<HistoryRow>> HistoryAsync(Guid runId, long after, CancellationToken cancellationToken)
-    {
-        await using var command = Of(
-            runId,
-            "select id, at, event, step_id, attempt, detail from coordination.coord_v1_history where run_id = $1 and id > $2 order by id limit 1000"
-        );
-        command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = after });
-        return await ReadAsync(
-            command,
-            row => new HistoryRow(
-                row.GetInt64(0),
-                row.GetFieldValue<DateTimeOffset>(1),
-                row.GetString(2),
-                Text(row, 3),
-                row.IsDBNull(4) ? null : row.GetInt32(4),
-                Json(row, 5)
-            ),
+            select s.step_id, s.agent_type, s.status, s.attempt, s.reason, s.detail, coalesce(w.waits_for, s.waiting_on) as waiting_on,
+              s.question_id, s.percent, s.note, s.in_doubt, s.started_at, s.ended_at, s.waited_ms, s.worked_ms, w.reason as wait_reason, w.ends_at,
+              case when c.owner is not null then c.claimed_at end as taken_at, case when c.owner is not null then not ({IsHeld}) end as worker_is_gone
+            from coordination.coord_v1_steps s {OpenClaim} {WaitsOf(run)}
+            where s.run_id = {run} order by s.position
+            """,
+            Step,
             cancellationToken
         );
     }
 
-    private NpgsqlCommand Of(Guid runId, string sql)
-    {
-        var command = database.CreateCommand(sql);
-        command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = runId });
-        return command;
-    }
+    /// <summary>Lists what happened to a run after the entry <paramref name="after"/>, in order.</summary>
+    public Task<IReadOnlyList<HistoryRow>> HistoryAsync(Guid runId, long after, CancellationToken cancellationToken) =>
+        database.QueryAsync(
+            $"""
+            select id, at, event, step_id, attempt, detail from coordination.coord_v1_history
+            where run_id = {runId} and id > {after} order by id limit 1000
+            """,
+            row => new HistoryRow(
+                row.Long("id"),
+                row.Time("at"),
+                row.Text("event"),
+                row.TextOrNull("step_id"),
+                row.IntOrNull("attempt"),
+                row.JsonOrNull("detail")
+            ),
+            cancellationToken
+        );
 
-    private static RunRow Run(NpgsqlDataReader row) =>
+    // The limit keeps the planner from merging the view into the join, which would evaluate it for every step.
+    private static Sql WaitsOf(Sql run) =>
+        $"left join (select * from coordination.coord_v1_waits w where w.run_id = {run} limit 2147483647) w on w.step_id = s.step_id";
+
+    private static RunRow Run(Row row) =>
         new()
         {
-            RunId = row.GetGuid(0),
-            Name = row.GetString(1),
-            Status = row.GetString(2),
-            Reason = Text(row, 3),
-            Requester = row.GetString(4),
-            BusinessScope = Text(row, 5),
-            AcceptedAt = row.GetFieldValue<DateTimeOffset>(6),
-            EndedAt = Time(row, 7),
-            DeadlineAt = Time(row, 8),
-            FailedStep = Text(row, 9),
-            Compensated = Json(row, 10),
-            Outputs = Json(row, 11),
-            JoinedRunId = row.IsDBNull(12) ? null : row.GetGuid(12),
-            WaitsFor = Text(row, 13),
-            NotCompensated = Json(row, 14),
-            Tenant = row.GetString(15),
-            Priority = row.GetString(16),
-            FairnessKey = Text(row, 17),
+            RunId = row.Id("run_id"),
+            Name = row.Text("name"),
+            Status = row.Text("status"),
+            Reason = row.TextOrNull("reason"),
+            Requester = row.Text("requester"),
+            BusinessScope = row.TextOrNull("business_scope"),
+            AcceptedAt = row.Time("accepted_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            DeadlineAt = row.TimeOrNull("deadline_at"),
+            FailedStep = row.TextOrNull("failed_step"),
+            Compensated = row.JsonOrNull("compensated"),
+            Outputs = row.JsonOrNull("outputs"),
+            JoinedRunId = row.IdOrNull("joined_run_id"),
+            WaitsFor = row.TextOrNull("waits_for"),
+            NotCompensated = row.JsonOrNull("not_compensated"),
+            Tenant = row.Text("tenant"),
+            Priority = row.Text("priority"),
+            FairnessKey = row.TextOrNull("fairness_key"),
         };
 
-    private static StepRow Step(NpgsqlDataReader row) =>
+    private static StepRow Step(Row row) =>
         new()
         {
-            StepId = row.GetString(0),
-            AgentType = row.GetString(1),
-            Status = row.GetString(2),
-            Attempt = row.IsDBNull(3) ? 0 : row.GetInt32(3),
-            Reason = Text(row, 4),
-            Detail = Text(row, 5),
-            WaitingOn = Text(row, 6),
-            QuestionId = Text(row, 7),
-            Percent = row.IsDBNull(8) ? null : row.GetInt32(8),
-            Note = Text(row, 9),
-            InDoubt = row.GetBoolean(10),
-            StartedAt = Time(row, 11),
-            EndedAt = Time(row, 12),
-            WaitedMs = row.IsDBNull(13) ? null : row.GetInt64(13),
-            WorkedMs = row.IsDBNull(14) ? null : row.GetInt64(14),
-            TakenAt = Time(row, 15),
-            WorkerIsGone = row.IsDBNull(16) ? null : row.GetBoolean(16),
-            WaitReason = Text(row, 17),
-            WaitEndsAt = Time(row, 18),
+            StepId = row.Text("step_id"),
+            AgentType = row.Text("agent_type"),
+            Status = row.Text("status"),
+            Attempt = row.IntOrNull("attempt") ?? 0,
+            Reason = row.TextOrNull("reason"),
+            Detail = row.TextOrNull("detail"),
+            WaitingOn = row.TextOrNull("waiting_on"),
+            QuestionId = row.TextOrNull("question_id"),
+            Percent = row.IntOrNull("percent"),
+            Note = row.TextOrNull("note"),
+            InDoubt = row.Bool("in_doubt"),
+            StartedAt = row.TimeOrNull("started_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            WaitedMs = row.LongOrNull("waited_ms"),
+            WorkedMs = row.LongOrNull("worked_ms"),
+            TakenAt = row.TimeOrNull("taken_at"),
+            WorkerIsGone = row.BoolOrNull("worker_is_gone"),
+            WaitReason = row.TextOrNull("wait_reason"),
+            WaitEndsAt = row.TimeOrNull("ends_at"),
         };
-
-    private static async Task<IReadOnlyList<T>> ReadAsync<T>(
-        NpgsqlCommand command,
-        Func<NpgsqlDataReader, T> read,
-        CancellationToken cancellationToken
-    )
-    {
-        var rows = new List<T>();
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        while (await reader.ReadAsync(cancellationToken))
-            rows.Add(read(reader));
-        return rows;
-    }
-
-    private static string? Text(NpgsqlDataReader row, int column) => row.IsDBNull(column) ? null : row.GetString(column);
-
-    private static DateTimeOffset? Time(NpgsqlDataReader row, int column) =>
-        row.IsDBNull(column) ? null : row.GetFieldValue<DateTimeOffset>(column);
-
-    private static JsonElement? Json(NpgsqlDataReader row, int column) =>
-        row.IsDBNull(column) ? null : JsonSerializer.Deserialize<JsonElement>(row.GetString(column));
 }

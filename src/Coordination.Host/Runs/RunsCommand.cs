@@ -38,7 +38,7 @@ internal static class RunsCommand
     /// <exception cref="CommandFailure">There is no such run, or it was rejected; the message says which.</exception>
     public static async Task<RunDetails> DetailsAsync(Office office, Guid runId, bool withHistory, CancellationToken cancellationToken)
     {
-        var views = new RunViews(office.Database);
+        var views = new RunViews(office.Views);
         if (await views.FindAsync(runId, cancellationToken) is not { } run)
         {
             SubmitCommand.Refuse(await office.Runs.GetAsync(runId, cancellationToken), runId);
@@ -104,7 +104,7 @@ internal static class RunsCommand
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (most, only) = (invocation.Arguments.GetValue(limit), invocation.Arguments.GetValue(status) ?? []);
-                var views = new RunViews(office.Database);
+                var views = new RunViews(office.Views);
                 var runs = await views.ListAsync(only, most, cancellationToken);
                 var held = await new HeldRuns(office).OfAsync(
                     [.. runs.Where(run => !RunStatus.IsTerminal(run.Status)).Select(run => run.RunId)],
@@ -200,7 +200,7 @@ internal static class RunsCommand
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Messages = await MessageViews.OfAsync(office.Units, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Cost = (await office.Runs.GetAsync(details.Run.RunId, cancellationToken))?.Cost,
-                    BudgetHolds = await new BudgetViews(office.Database).HoldsAsync(
+                    BudgetHolds = await new BudgetViews(office.Views).HoldsAsync(
                         details.Run.JoinedRunId ?? details.Run.RunId,
                         cancellationToken
                     ),

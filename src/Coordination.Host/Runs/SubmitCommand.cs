@@ -210,7 +210,7 @@ internal static class SubmitCommand
     {
         try
         {
-            return await new RunViews(office.Database).FindAsync(id, cancellationToken);
+            return await new RunViews(office.Views).FindAsync(id, cancellationToken);
         }
         catch (Npgsql.PostgresException refused) when (refused.SqlState == Npgsql.PostgresErrorCodes.InsufficientPrivilege)
         {
@@ -244,7 +244,7 @@ internal static class SubmitCommand
         var time = TimeProvider.System;
         var begin = time.GetTimestamp();
         var wondered = false;
-        var holds = new HoldReporter(office.Database, runId, invocation.Output.Note);
+        var holds = new HoldReporter(office.Views, runId, invocation.Output.Note);
         while (true)
         {
             var run = await office.Runs.GetAsync(runId, cancellationToken);

@@ -70,12 +70,12 @@ internal static class WatchCommand
         CancellationToken cancellationToken
     )
     {
-        var views = new RunViews(office.Database);
+        var views = new RunViews(office.Views);
         var last = 0L;
         Guid? stop = null;
         var asked = new HashSet<(string StepId, int Attempt)>();
         var ballots = new HashSet<Guid>();
-        var holds = new HoldReporter(office.Database, runId, output.Line);
+        var holds = new HoldReporter(office.Views, runId, output.Line);
         while (true)
         {
             var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);

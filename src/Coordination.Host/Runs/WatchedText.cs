@@ -28,10 +28,8 @@ internal sealed class WatchedText : IAsyncDisposable
 
     public static async Task<WatchedText> OpenAsync(Office office, Guid runId, Output output, CancellationToken cancellationToken)
     {
-        var joined = (await new RunViews(office.Database).FindAsync(runId, cancellationToken))?.JoinedRunId;
-        // Reading a feed writes to the database, so it would wait for a standby to be promoted.
-        await using var readOnly = office.Database.CreateCommand("show transaction_read_only");
-        var showsText = !output.Json && await readOnly.ExecuteScalarAsync(cancellationToken) is "off";
+        var joined = (await new RunViews(office.Views).FindAsync(runId, cancellationToken))?.JoinedRunId;
+        var showsText = !output.Json && await MayReadFeedAsync(office, cancellationToken);
         return new WatchedText(office, joined ?? runId, output, showsText, cancellationToken);
     }
 
@@ -51,6 +49,12 @@ internal sealed class WatchedText : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => feed.DisposeAsync();
+
+    /// <summary>Reading a feed writes to the database. It would wait for a standby to be promoted, and on a file only the application does it.</summary>
+    private static async Task<bool> MayReadFeedAsync(Office office, CancellationToken cancellationToken) =>
+        !office.Units.Dialect.IsEmbedded
+        && await office.Views.QueryAsync($"show transaction_read_only", row => row.Text("transaction_read_only"), cancellationToken)
+            is ["off"];
 
     private async Task ReadAsync(TimeSpan time)
     {

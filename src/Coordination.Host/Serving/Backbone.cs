@@ -47,13 +47,7 @@ internal static class Backbone
     public static void AddOffice(this IServiceCollection services, HostSettings settings)
     {
         services.AddLogging();
-        services.AddPostgresStore(store =>
-        {
-            store.ConnectionString = settings.Database!.ConnectionString;
-            store.PasswordFile = settings.DatabasePasswordFile;
-            // This process has no relay: what it stores is for the sweep of a host, at once.
-            store.Grace = TimeSpan.Zero;
-        });
+        services.AddStoreWithoutRelay(settings);
         services.AddSingleton(
             new Sender
             {
@@ -73,6 +67,24 @@ internal static class Backbone
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
         services.AddSingleton<RunExporter>();
+    }
+
+    /// <summary>This process has no relay, so its messages have no grace period: the sweep of a host sends them at once.</summary>
+    private static void AddStoreWithoutRelay(this IServiceCollection services, HostSettings settings)
+    {
+        if (settings.DatabaseFile is { } file)
+        {
+            services.AddSqliteStore(store => (store.Path, store.MustExist, store.Grace) = (file, true, TimeSpan.Zero));
+            // FileProbe compares the file with these modules.
+            services.AddMonitorSchema();
+            return;
+        }
+        services.AddPostgresStore(store =>
+        {
+            store.ConnectionString = settings.Database!.ConnectionString;
+            store.PasswordFile = settings.DatabasePasswordFile;
+            store.Grace = TimeSpan.Zero;
+        });
     }
 }
 

@@ -16,7 +16,10 @@ internal sealed class Office : IAsyncDisposable
 
     private Office(ServiceProvider services) => this.services = services;
 
+    /// <summary>Only for commands that are refused on a file.</summary>
     public NpgsqlDataSource Database => services.GetRequiredService<StoreDataSource>().Pool;
+
+    public IQueries Views => new ViewQueries(Units);
 
     public RunClient Runs => services.GetRequiredService<RunClient>();
 
@@ -92,10 +95,22 @@ internal sealed class Office : IAsyncDisposable
     public static async Task<Office> OpenAsync(Invocation invocation, CancellationToken cancellationToken)
     {
         var settings = invocation.Settings(Needs.Database);
-        await Servers.DatabaseAsync(invocation, settings, cancellationToken);
+        if (settings.DatabaseFile is null)
+            await Servers.DatabaseAsync(invocation, settings, cancellationToken);
         var parts = new ServiceCollection();
         parts.AddOffice(settings);
-        return new Office(parts.BuildServiceProvider());
+        var provider = parts.BuildServiceProvider();
+        try
+        {
+            if (settings.DatabaseFile is { } file)
+                await FileProbe.CheckAsync(file, provider, cancellationToken);
+            return new Office(provider);
+        }
+        catch
+        {
+            await provider.DisposeAsync();
+            throw;
+        }
     }
 
     public async Task<bool> HasTimerAsync(Guid token, CancellationToken cancellationToken) =>

@@ -23,8 +23,11 @@ internal sealed record HostSettings
     /// <summary>The address with its password: for the connection, never for a message.</summary>
     public string? BrokerUri { get; init; }
 
-    /// <summary>Null when the command does not talk to the database. Holds the password: never for a message.</summary>
+    /// <summary>Null when the command does not talk to PostgreSQL. Holds the password: never for a message.</summary>
     public NpgsqlConnectionStringBuilder? Database { get; init; }
+
+    /// <summary>The full path of the embedded database, if the setting names a file.</summary>
+    public string? DatabaseFile { get; init; }
 
     /// <summary>Read again for each new connection.</summary>
     public string? BrokerPasswordFile { get; init; }
@@ -48,5 +51,5 @@ internal sealed record HostSettings
     public required IConfiguration Configuration { get; init; }
 
     /// <summary>The database in words, without secrets.</summary>
-    public string DatabaseName => Database is null ? "" : Masking.Name(Database);
+    public string DatabaseName => Database is null ? DatabaseFile ?? "" : Masking.Name(Database);
 }

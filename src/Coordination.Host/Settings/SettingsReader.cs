@@ -82,7 +82,17 @@ internal static class SettingsReader
         if (needs.HasFlag(Needs.Broker))
             settings = settings with { Mcp = Mcp(configuration, settings.Monitor, problems) };
         if (needs.HasFlag(Needs.Database))
-            settings = settings with { Database = Database(configuration, problems) };
+        {
+            settings = DatabaseFile.PathOf(configuration[SettingNames.Database]) is { } file
+                ? settings with
+                {
+                    DatabaseFile = file,
+                }
+                : settings with
+                {
+                    Database = Database(configuration, problems),
+                };
+        }
         if (needs.HasFlag(Needs.Broker) && Broker(configuration, problems) is (var address, var uri))
             settings = settings with { Broker = address, BrokerUri = uri };
         return problems.Count == 0 ? settings : throw new CommandFailure(ExitCode.Usage, string.Join('\n', problems), [.. problems]);
@@ -173,7 +183,8 @@ internal static class SettingsReader
 
     private static NpgsqlConnectionStringBuilder? Database(IConfiguration configuration, List<string> problems)
     {
-        const string Form = "Expected \"Host=...;Database=...;Username=...;Password=...\" or postgres://user:password@host:5432/name.";
+        const string Form =
+            "Expected \"Host=...;Database=...;Username=...;Password=...\", postgres://user:password@host:5432/name, or a SQLite file.";
         var text = configuration[SettingNames.Database];
         if (string.IsNullOrWhiteSpace(text))
         {

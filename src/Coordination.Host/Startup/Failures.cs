@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Options;
 using Npgsql;
 
@@ -44,6 +45,7 @@ internal static class Failures
                 ExitCode.Unreachable,
                 $"The database stopped answering: {gone.InnerException!.Message}"
             ),
+            SqliteException file => new(ExitCode.Failed, $"The database file cannot be used. {file.Message}"),
             IOException { InnerException: Microsoft.AspNetCore.Connections.AddressInUseException } taken => new(
                 ExitCode.Failed,
                 $"{taken.Message.TrimEnd('.')}. Give another one with --urls, for example --urls http://127.0.0.1:8090."

@@ -15,9 +15,18 @@ internal sealed class Reads : IQueries, IAsyncDisposable
     private readonly IUnitOfWorkFactory units;
     private readonly NpgsqlDataSource? own;
 
+    /// <summary>
+    /// Precedes each query in its batch, which is one transaction and one round trip. The settings end with that transaction, so they work through a
+    /// transaction pooler and never reach the pooler's other clients.
+    /// </summary>
+    private readonly string limits;
+
     public Reads(IUnitOfWorkFactory units, MonitorOptions options, IOptions<PostgresStoreOptions> postgres)
     {
         this.units = units;
+        limits =
+            "SELECT set_config('transaction_read_only', 'on', true), set_config('lock_timeout', '1000', true), "
+            + $"set_config('statement_timeout', '{(int)options.ReadTimeout.TotalMilliseconds}', true)";
         if (!units.Dialect.IsEmbedded || postgres.Value.ConnectionString is { Length: > 0 })
             own = postgres.Value.ConnectionString is { Length: > 0 } ? Open(postgres.Value, options) : null;
     }
@@ -41,9 +50,11 @@ internal sealed class Reads : IQueries, IAsyncDisposable
     {
         if (own is null)
             return await units.QueryAsync(statement, read, cancellationToken);
-        await using var command = own.CreateCommand();
-        statement.BindTo(command);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        await using var batch = own.CreateBatch();
+        batch.BatchCommands.Add(new NpgsqlBatchCommand(limits));
+        batch.BatchCommands.Add(statement.ToBatchCommand());
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        await reader.NextResultAsync(cancellationToken);
         var rows = new List<T>();
         while (await reader.ReadAsync(cancellationToken))
             rows.Add(read(reader));
@@ -70,8 +81,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
         settings.MaxAutoPrepare = 0;
         settings.Timeout = Math.Max(1, (int)options.ReadTimeout.TotalSeconds);
         settings.CommandTimeout = Math.Max(1, (int)Math.Ceiling(options.ReadTimeout.TotalSeconds) + 1);
-        settings.Options =
-            $"{settings.Options} -c statement_timeout={(int)options.ReadTimeout.TotalMilliseconds} -c default_transaction_read_only=on -c lock_timeout=1000".Trim();
+        settings.NoResetOnClose = true;
         postgres.Prepare(builder);
         return Detached.Invoke(builder.Build);
     }

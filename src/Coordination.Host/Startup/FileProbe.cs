@@ -1,0 +1,58 @@
+using Coordination.Host.CommandLine;
+using Coordination.Host.Settings;
+using Coordination.Monitor;
+using Coordination.Persistence;
+using Microsoft.Data.Sqlite;
+
+namespace Coordination.Host.Startup;
+
+/// <summary>Checks that a SQLite file has the tables that commands need, without changing it.</summary>
+internal static class FileProbe
+{
+    private const int NotADatabase = 26;
+
+    /// <exception cref="CommandFailure">The file cannot be used; the message names the cause.</exception>
+    public static async Task CheckAsync(string file, IServiceProvider services, CancellationToken cancellationToken)
+    {
+        if (!File.Exists(file))
+        {
+            throw new CommandFailure(
+                ExitCode.Usage,
+                (Directory.Exists(file) ? $"{file} is a folder." : $"The file {file} does not exist.")
+                    + $" Set {SettingNames.Database} (--database) to the file that the application passes to UseSqlite."
+            );
+        }
+        try
+        {
+            if (await services.GetRequiredService<SchemaMigrator>().PendingAsync(cancellationToken) is { Count: > 0 } pending)
+                throw await ExplainAsync(file, pending, services.GetRequiredService<StoreDatabase>(), cancellationToken);
+        }
+        catch (SqliteException error) when (error.SqliteErrorCode == NotADatabase)
+        {
+            throw new CommandFailure(ExitCode.Usage, $"{file} is not a SQLite database.", inner: error);
+        }
+    }
+
+    private static async Task<CommandFailure> ExplainAsync(
+        string file,
+        IReadOnlyList<SchemaStep> pending,
+        StoreDatabase database,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!await HasAsync(SchemaModule.Messaging))
+            return new(ExitCode.Usage, $"{file} is not a Coordination database: it has none of the tables.");
+        return new(
+            ExitCode.PendingMigrations,
+            await HasAsync(MonitorDbContext.Module)
+                ? $"{file} is older than this command: {pending.Count} migration(s) are missing, the first is {pending[0].Module}/{pending[0].Migration}. "
+                    + "Use the command of the application's version, or upgrade the application and start it."
+                : $"{file} lacks the monitor's tables, which commands need for their views and the audit log. Start the application with its monitor, "
+                    + "or with services.AddMonitorSchema() from the package Coordination.Monitor.",
+            [.. pending]
+        );
+
+        async Task<bool> HasAsync(string module) =>
+            (await database.AppliedAsync(SchemaModule.HistoryTable(module), cancellationToken)).Count > 0;
+    }
+}
