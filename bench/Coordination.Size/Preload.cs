@@ -68,11 +68,8 @@ internal static class Preload
             $"""
             INSERT INTO coordination.outbox (message_id, due_at, created_at, handed_over_at, group_id, ordered, token, message_type, destination, endpoint,
                 content_type, body, mandatory, attempts)
-            SELECT {Id("clock_timestamp()", "i")}, {shape.DueAt.Replace(
-                "{rows}",
-                $"{rows}",
-                StringComparison.Ordinal
-            )}, clock_timestamp(), {shape.HandedOverAt}, {shape.GroupId}, {shape.Ordered}, {shape.Token},
+            SELECT {Id("clock_timestamp()", "i")}, {shape.DueAt.Replace("{rows}", $"{rows}", StringComparison.Ordinal)},
+              clock_timestamp(), {shape.HandedOverAt}, {shape.GroupId}, {shape.Ordered}, {shape.Token},
                 'step.execute.v1', 'exchange:agent-nowhere', 'agent-nowhere', 'application/json', decode(repeat(md5(i::text), 4), 'hex'), true, 0
             FROM generate_series(@from, @to) AS i
             """,

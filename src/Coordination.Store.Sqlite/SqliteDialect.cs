@@ -56,4 +56,6 @@ internal sealed class SqliteDialect : SqlDialect
     internal override bool IsMissingTable(DbException error) => error is Microsoft.Data.Sqlite.SqliteException { SqliteErrorCode: 1 };
 
     public override bool IsEmbedded => true;
+
+    internal override bool IsSqlite => true;
 }

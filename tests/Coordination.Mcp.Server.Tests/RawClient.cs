@@ -28,14 +28,13 @@ internal sealed record RawClient(string Url, string? Token)
     public Task<HttpResponseMessage> PostAsync(string method, object parameters)
     {
         var members = JsonSerializer.SerializeToNode(parameters)!.AsObject();
+        // csharpier-ignore
         members["_meta"] = JsonNode.Parse(
             $$"""
             {
               "io.modelcontextprotocol/protocolVersion": "2026-07-28",
               "io.modelcontextprotocol/clientInfo": { "name": "test", "version": "1" },
-              "io.modelcontextprotocol/clientCapabilities": { "elicitation": {}, "extensions": { {{(
-                HasTasks ? "\"io.modelcontextprotocol/tasks\": {}" : ""
-            )}} } }
+              "io.modelcontextprotocol/clientCapabilities": { "elicitation": {}, "extensions": { {{(HasTasks ? "\"io.modelcontextprotocol/tasks\": {}" : "")}} } }
             }
             """
         );

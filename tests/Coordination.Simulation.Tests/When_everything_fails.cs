@@ -48,6 +48,8 @@ public sealed class When_everything_fails
         var trace = await SimulationProcess.OutputAsync("--seeds", "1-25", "--trace");
         trace.ShouldContain("run.completed.v1");
         trace.ShouldContain("effect undo");
+        trace.ShouldContain("works under lock");
+        trace.ShouldContain("model bills");
     }
 
     private static string? Commit =>

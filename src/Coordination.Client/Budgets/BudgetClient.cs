@@ -152,13 +152,12 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
             units.QueryAsync(
                 new Statement(
                     $"""
-                SELECT run_id FROM {sql.Table("run")} WHERE ended_at IS NULL AND run_id IN (
-                  SELECT run_id FROM {sql.Table("budget_wait")} WHERE budget_id = @id
-                  UNION SELECT c.root_run_id FROM {sql.Table("budget_wait")} w JOIN {sql.Table(
-                    "run_child"
-                )} c ON c.run_id = w.run_id WHERE w.budget_id = @id)
-                ORDER BY accepted_at
-                """,
+                    SELECT run_id FROM {sql.Table("run")} WHERE ended_at IS NULL AND run_id IN (
+                      SELECT run_id FROM {sql.Table("budget_wait")} WHERE budget_id = @id
+                      UNION SELECT c.root_run_id FROM {sql.Table("budget_wait")} w JOIN {sql.Table("run_child")} c ON c.run_id = w.run_id
+                        WHERE w.budget_id = @id)
+                    ORDER BY accepted_at
+                    """,
                     ("id", id, ColumnKind.Text)
                 ),
                 row => sql.ReadGuid(row, 0),
@@ -170,9 +169,8 @@ public sealed class BudgetClient(IUnitOfWorkFactory units, TimeProvider time)
         units.QueryAsync(
             new Statement(
                 $"""
-                SELECT {BudgetTable.Columns}, {sql.Now}, (SELECT count(*) FROM {sql.Table(
-                    "budget_wait"
-                )} w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
+                SELECT {BudgetTable.Columns}, {sql.Now},
+                  (SELECT count(*) FROM {sql.Table("budget_wait")} w WHERE w.budget_id = b.id AND b.mode = 'hold') AS held
                 FROM {sql.Table("budget")} b WHERE {condition} ORDER BY held DESC, period IS NULL, changed_at DESC LIMIT {MostListed}
                 """,
                 value

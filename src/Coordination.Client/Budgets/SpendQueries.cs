@@ -29,10 +29,8 @@ internal static class SpendQueries
         return new Statement(
             $"""
             SELECT {string.Join(", ", sums.Concat(columns))} FROM {sql.Table("coord_v1_spend")} WHERE day >= @since
-            {(columns.Count == 0 ? "" : $"GROUP BY {string.Join(", ", columns)}")} ORDER BY {string.Join(
-                ", ",
-                columns.Prepend("1 DESC, 2 DESC")
-            )} LIMIT @limit
+            {(columns.Count == 0 ? "" : $"GROUP BY {string.Join(", ", columns)}")}
+              ORDER BY {string.Join(", ", columns.Prepend("1 DESC, 2 DESC"))} LIMIT @limit
             """,
             ("since", BudgetRules.PeriodAt(BudgetPeriod.Day, since).Start, ColumnKind.Time),
             ("limit", limit, ColumnKind.Int32)

@@ -124,10 +124,8 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     private string IsOfOwnTeam =>
         $"""
             NOT {HasHeader(Team.AuthorHeader, "")} AND (NOT {HasHeader(Team.Header, "")} OR EXISTS (SELECT 1 FROM {sql.Table("team")} t
-              WHERE {HasHeader(Team.Header, $"{Team.LoginOf("")}' || t.name || '\"")} AND {sql.Contains(
-                "',' || t.agents || ',' || t.voters || ','",
-                "@type"
-            )}))
+              WHERE {HasHeader(Team.Header, $"{Team.LoginOf("")}' || t.name || '\"")}
+                AND {sql.Contains("',' || t.agents || ',' || t.voters || ','", "@type")}))
             """;
 
     private string HasHeader(string name, string value) => sql.Contains("COALESCE(meta, '')", $"'\"{name}\":\"{value}'");
@@ -137,9 +135,8 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
     /// <summary>Returns an SQL condition that is true while a worker owns the attempt and epoch in the columns of the given table.</summary>
     public static string IsRunning(SqlDialect sql, string of) =>
         $"""
-            EXISTS (SELECT 1 FROM {sql.Table(
-                "step_claim"
-            )} c WHERE c.run_id = {of}.run_id AND c.step_id = {of}.step_id AND c.attempt = {of}.attempt
+            EXISTS (SELECT 1 FROM {sql.Table("step_claim")} c WHERE c.run_id = {of}.run_id AND c.step_id = {of}.step_id
+              AND c.attempt = {of}.attempt
               AND c.epoch = {of}.epoch AND c.state = 'open' AND c.owner IS NOT NULL)
             """;
 

@@ -43,11 +43,8 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
             best AS MATERIALIZED (SELECT {First("turn_rank", "")} AS turn_rank FROM mixed WHERE @fair),
             next_tenant AS MATERIALIZED (SELECT turn_rank, {Next("tenant", InRank, "p.turn_rank || ''")} AS tenant FROM best p),
             lane AS MATERIALIZED (SELECT turn_rank, tenant,
-              {Next(
-                "fairness_key",
-                InRank + " AND c.tenant = p.tenant",
-                "p.turn_rank || '/' || p.tenant"
-            )} AS fairness_key FROM next_tenant p),
+              {Next("fairness_key", InRank + " AND c.tenant = p.tenant", "p.turn_rank || '/' || p.tenant")} AS fairness_key
+                FROM next_tenant p),
             turn AS MATERIALIZED (SELECT {Id}{Columns} {lanes} AND {Due} AND turn_rank = (SELECT turn_rank FROM lane)
               AND tenant = (SELECT tenant FROM lane) AND fairness_key = (SELECT fairness_key FROM lane)
               ORDER BY {Age} LIMIT @share {sql.ForUpdateSkipLocked}),
@@ -55,8 +52,8 @@ internal sealed record Backlog(string Table, string Id, string Age, string Index
               LIMIT (SELECT CASE WHEN EXISTS (SELECT 1 FROM turn) THEN 0 WHEN EXISTS (SELECT 1 FROM mixed) THEN @share ELSE @limit END) {sql.ForUpdateSkipLocked}),
             available AS MATERIALIZED (
               SELECT *, {(int)Picked.InTurn} AS how FROM turn
-              UNION ALL SELECT *, CASE WHEN EXISTS (SELECT 1 FROM mixed) THEN {(int)Picked.ByAge} ELSE {(int)
-                Picked.FromOnlyLane} END FROM oldest)
+              UNION ALL SELECT *, CASE WHEN EXISTS (SELECT 1 FROM mixed) THEN {(int)Picked.ByAge} ELSE {(int)Picked.FromOnlyLane} END
+                FROM oldest)
             """;
     }
 }

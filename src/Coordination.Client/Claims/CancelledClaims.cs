@@ -22,9 +22,8 @@ internal sealed class CancelledClaims(IUnitOfWorkFactory units)
                 $"""
                 SELECT id, run_id, step_id, compensating FROM {table} AS c
                 WHERE state = 'done' AND cancel_requested AND epoch > 0 AND claimed_at < (SELECT {sql.NowPlus("@settled")})
-                  AND NOT EXISTS (SELECT 1 FROM {sql.Table(
-                    "effect"
-                )} AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id AND e.compensating = c.compensating
+                  AND NOT EXISTS (SELECT 1 FROM {sql.Table("effect")} AS e WHERE e.run_id = c.run_id AND e.step_id = c.step_id
+                    AND e.compensating = c.compensating
                     AND e.status IN ('open', 'unknown', 'accepted') AND e.changed_at >= (SELECT {sql.NowPlus("@settled")}))
                 ORDER BY claimed_at LIMIT {Batch}
                 """,

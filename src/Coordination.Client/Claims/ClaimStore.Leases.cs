@@ -33,14 +33,13 @@ internal sealed partial class ClaimStore
     /// <summary>Counts the waiting claims that this agent can take, up to <paramref name="limit"/>.</summary>
     public async Task<int> CountAvailableAsync(IClaimTaker agent, int limit, CancellationToken cancellationToken)
     {
+        // csharpier-ignore
         var rows = await units.QueryAsync(
             new Statement(
                 $"""
                 SELECT (SELECT count(*) FROM (SELECT 1 AS one FROM {table}
                     WHERE state = 'open' AND agent_type = @agent AND expires_at <= (SELECT {sql.Now}) ORDER BY expires_at LIMIT @limit) AS available)
-                  + (SELECT count(*) FROM (SELECT 1 AS one FROM {table} WHERE state = 'open' AND agent_type = @agent AND {WorkerNeeds.Met(
-                    sql
-                )} LIMIT @limit) AS aside)
+                  + (SELECT count(*) FROM (SELECT 1 AS one FROM {table} WHERE state = 'open' AND agent_type = @agent AND {WorkerNeeds.Met(sql)} LIMIT @limit) AS aside)
                 """,
                 [("agent", agent.Type, ColumnKind.Text), ("limit", limit, ColumnKind.Int32), .. WorkerNeeds.Parameters(agent)]
             ),

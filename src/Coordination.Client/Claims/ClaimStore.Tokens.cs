@@ -9,7 +9,7 @@ internal sealed partial class ClaimStore
     public async Task<long?> DrawTokenAsync(StepClaim claim, CancellationToken cancellationToken)
     {
         StatementParameter[] values = [("id", claim.Id, ColumnKind.Uuid), ("epoch", claim.Epoch, ColumnKind.Int64)];
-        if (!sql.IsEmbedded)
+        if (!sql.IsSqlite)
         {
             var call = new Statement("SELECT coordination.fencing_token(@id, @epoch)", values);
             return (await units.QueryAsync(call, row => row.IsDBNull(0) ? (long?)null : row.GetInt64(0), cancellationToken))[0];

@@ -257,14 +257,13 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         );
 
     /// <summary>Deletes closed claims older than the retention, a bounded number at a time.</summary>
+    // csharpier-ignore
     public Task<int> CleanAsync(TimeSpan keep, int limit, CancellationToken cancellationToken) =>
         units.ExecuteAsync(
             new Statement(
                 $"""
                 DELETE FROM {table} WHERE id IN (
-                  SELECT id FROM {table} WHERE state = 'done' AND expires_at < (SELECT {sql.NowPlus(
-                    "@keep"
-                )}) ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
+                  SELECT id FROM {table} WHERE state = 'done' AND expires_at < (SELECT {sql.NowPlus("@keep")}) ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
                 """,
                 ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64),
                 ("limit", limit, ColumnKind.Int32)

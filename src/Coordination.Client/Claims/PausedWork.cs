@@ -51,9 +51,8 @@ internal sealed class PausedWork : IDisposable
         $"""
             WITH RECURSIVE held (run_id, places) AS (
               SELECT run_id, held_places FROM {sql.Table("step_claim")} WHERE held_places IS NOT NULL
-              UNION SELECT r.parent_run_id, held.places FROM held JOIN {sql.Table(
-                "run"
-            )} AS r ON r.run_id = held.run_id AND r.parent_call IS NOT NULL)
+              UNION SELECT r.parent_run_id, held.places FROM held JOIN {sql.Table("run")} AS r ON r.run_id = held.run_id
+                AND r.parent_call IS NOT NULL)
             SELECT run_id, places FROM held LIMIT {Most}
             """;
 
@@ -63,9 +62,8 @@ internal sealed class PausedWork : IDisposable
               SELECT run_id FROM {sql.Table("step_claim")} WHERE {sql.AnyOf("run_id", "@ids")}
               UNION SELECT r.run_id FROM awaited JOIN {sql.Table("run_child")} AS c ON c.parent_run_id = awaited.run_id
                 JOIN {sql.Table("run")} AS r ON r.run_id = c.run_id AND r.parent_call IS NOT NULL)
-            SELECT run_id, held_places FROM {sql.Table(
-                "step_claim"
-            )} WHERE held_places IS NOT NULL AND run_id IN (SELECT run_id FROM awaited)
+            SELECT run_id, held_places FROM {sql.Table("step_claim")} WHERE held_places IS NOT NULL
+              AND run_id IN (SELECT run_id FROM awaited)
             """;
 
     private async Task<IReadOnlyList<(Guid RunId, string Scopes)>> ReadAsync(Statement statement, CancellationToken cancellationToken)

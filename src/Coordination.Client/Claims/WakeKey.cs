@@ -30,6 +30,7 @@ internal abstract record WakeKey
     internal sealed record Message(Guid RunId, string Name) : WakeKey;
 
     /// <summary>Builds the statement that wakes at most <paramref name="limit"/> steps that wait for this key.</summary>
+    // csharpier-ignore
     public Statement Wake(SqlDialect sql, int limit = 1) =>
         this switch
         {
@@ -42,9 +43,7 @@ internal abstract record WakeKey
             ),
             Stop { Scope: null } => new(
                 $"""
-                UPDATE {sql.Table("step_claim")} SET held = FALSE, expires_at = {sql.Now} WHERE id IN (SELECT id FROM {sql.Table(
-                    "step_claim"
-                )} AS c
+                UPDATE {sql.Table("step_claim")} SET held = FALSE, expires_at = {sql.Now} WHERE id IN (SELECT id FROM {sql.Table("step_claim")} AS c
                   WHERE state = 'open' AND owner IS NULL AND held AND {StopStore.None(sql, "c.held_places")}
                   ORDER BY expires_at LIMIT @limit {sql.ForUpdateSkipLocked})
                 """,

@@ -34,9 +34,8 @@ public sealed class EffectClient
         return await units.QueryAsync(
             new Statement(
                 $"""
-                SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at FROM {sql.Table(
-                    "effect"
-                )}
+                SELECT effect_key, run_id, step_id, compensating, tool, class, scope, status, calls, created_at, changed_at
+                  FROM {sql.Table("effect")}
                 WHERE 1 = 1 {(runId is null ? "" : "AND run_id = @run")} {(status is null ? "" : "AND status = @status")}
                 ORDER BY changed_at DESC LIMIT @limit
                 """,

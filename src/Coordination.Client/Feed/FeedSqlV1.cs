@@ -98,6 +98,7 @@ internal sealed class FeedSqlV1(bool isSqlite)
                 WHERE u.status IS NOT NULL OR u.type = 'progress') n
             """;
 
+    // csharpier-ignore
     private string History =>
         $"""
 
@@ -110,22 +111,19 @@ internal sealed class FeedSqlV1(bool isSqlite)
                     WHEN 'step-compensated' THEN 'compensated' WHEN 'compensation-failed' THEN 'compensation-failed' END AS status,
                 {Data("reason")} AS reason, CASE WHEN h.type = 'accepted' THEN {Data("plan")} END AS name, CAST(NULL AS text) AS text,
                 CAST(NULL AS integer) AS percent,
-                CASE WHEN h.type = 'ballot-opened' THEN {(
-                isSqlite ? $"upper{Data("ballot")}" : $"CAST({Data("ballot")} AS uuid)"
-            )} END AS ballot_id
+                CASE WHEN h.type = 'ballot-opened' THEN {(isSqlite ? $"upper{Data("ballot")}" : $"CAST({Data("ballot")} AS uuid)")} END AS ballot_id
             FROM {NewHistory}
 
             """;
 
     // Of a question that was asked twice with one id, only the later entry is open.
+    // csharpier-ignore
     private string Questions =>
         $"""
 
             SELECT h.run_id, h.seq, 1, {Order}, h.step_id, 'question', h.at, h.attempt, 'input-wait', NULL, {Data("question")},
                 COALESCE(c.value -> 'question' ->> 'fullText', c.value -> 'question' ->> 'question'), NULL, NULL
-            FROM {NewHistory} AND h.type = 'question-asked' JOIN {schema}run r ON r.run_id = h.run_id CROSS JOIN json_each({Json(
-                "r.content"
-            )}) c
+            FROM {NewHistory} AND h.type = 'question-asked' JOIN {schema}run r ON r.run_id = h.run_id CROSS JOIN json_each({Json("r.content")}) c
             WHERE c.key = h.step_id AND CAST(c.value -> 'question' ->> 'attempt' AS integer) = h.attempt
 
             """;

@@ -21,9 +21,8 @@ internal sealed class OldJournals(IUnitOfWorkFactory units)
                 $"""
                 SELECT first.run_id FROM {journal} AS first
                 WHERE first.seq = 1 AND first.at < (SELECT {sql.NowPlus("@keep")})
-                  AND NOT EXISTS (SELECT 1 FROM {journal} AS later WHERE later.run_id = first.run_id AND later.at >= (SELECT {sql.NowPlus(
-                    "@keep"
-                )}))
+                  AND NOT EXISTS (SELECT 1 FROM {journal} AS later WHERE later.run_id = first.run_id
+                    AND later.at >= (SELECT {sql.NowPlus("@keep")}))
                 ORDER BY first.at LIMIT @limit
                 """,
                 ("keep", -(long)keep.TotalMilliseconds, ColumnKind.Int64),

@@ -6,7 +6,12 @@ namespace Coordination.Client;
 internal static class Text
 {
     /// <summary>Returns the message of a refused argument without the parameter's name.</summary>
-    public static string Cause(ArgumentException refused) => refused.Message.Split($" (Parameter '{refused.ParamName}')")[0];
+    public static string Cause(ArgumentException refused)
+    {
+        // The runtime appends the name in its own words, which an exception with an empty message reveals.
+        var suffix = new ArgumentException("", refused.ParamName).Message;
+        return suffix.Length == 0 ? refused.Message : refused.Message.Split(suffix)[0];
+    }
 
     /// <summary>Control characters become blanks, broken surrogates are replaced, and what is longer than <paramref name="max"/> is cut.</summary>
     public static string Bounded(string text, int max)

@@ -176,11 +176,7 @@ public static class PlanCheck
         for (var i = 0; i < (step.Electorate?.Count ?? 0); i++)
         {
             if (!known.Contains(step.Electorate![i]))
-                found.Add(
-                    ReasonCode.AdmissionDenied,
-                    $"{path}.electorate[{i}]",
-                    $"there is no agent type '{step.Electorate[i]}'{Nearest.Hint(step.Electorate[i], known)}"
-                );
+                found.AddUnknown($"{path}.electorate[{i}]", step.Electorate[i], Nearest.Hint(step.Electorate[i], known));
         }
         if (step.Electorate is { } named && !named.Contains(step.AgentType, StringComparer.Ordinal))
             found.Add($"{path}.agentType", $"'{step.AgentType}' must be listed in electorate");
@@ -218,11 +214,7 @@ public static class PlanCheck
         if (agentType is null || !known.Contains(agentType))
         {
             var list = known.Count == 0 ? "none has announced itself yet" : $"known types: {Listed(known)}";
-            found.Add(
-                ReasonCode.AdmissionDenied,
-                $"{path}.agentType",
-                $"there is no agent type '{agentType}'{Nearest.Hint(agentType, known)}; {list}"
-            );
+            found.AddUnknown($"{path}.agentType", agentType, $"{Nearest.Hint(agentType, known)}; {list}");
         }
         var deadlineMs = plan.DeadlineMs ?? (long)limits.DefaultDeadline.TotalMilliseconds;
         if (timeoutMs is < 1)
@@ -277,6 +269,12 @@ public static class PlanCheck
         public List<Problem> Problems { get; } = [];
 
         public void Add(string path, string message) => Add(ReasonCode.ContractInvalid, path, message);
+
+        public void AddUnknown(string path, string? agentType, string hint)
+        {
+            Add(ReasonCode.AdmissionDenied, path, $"there is no agent type '{agentType}'{hint}");
+            Problems[^1] = Problems[^1] with { UnknownAgentType = agentType ?? "" };
+        }
 
         public void Add(string code, string path, string message) =>
             Problems.Add(

@@ -14,9 +14,8 @@ internal static class RerunTable
         new(
             $"""
             INSERT INTO {sql.Table("run_rerun")} (run_id, source_run_id, original_run_id, from_step, requested_by)
-            VALUES (@run, @source, COALESCE((SELECT original_run_id FROM {sql.Table(
-                "run_rerun"
-            )} WHERE run_id = @source), @source), @step, @by)
+            VALUES (@run, @source, COALESCE((SELECT original_run_id FROM {sql.Table("run_rerun")} WHERE run_id = @source), @source),
+              @step, @by)
             ON CONFLICT (run_id) DO NOTHING
             """,
             ("run", runId, ColumnKind.Uuid),

@@ -39,7 +39,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
         {
             return await units.QueryAsync(query, read, cancellationToken);
         }
-        catch (DbException error) when (sql.IsEmbedded && sql.IsMissingTable(error))
+        catch (DbException error) when (sql.IsSqlite && sql.IsMissingTable(error))
         {
             throw new InvalidOperationException(
                 "The database has no tables for runs. Call AddRuns() in AddCoordination, and start the host.",
@@ -213,9 +213,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT run_id, step_id, question_id, waiting_on, wait_ends_at FROM {sql.Table("coord_v1_steps")}
-                WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {(
-                    runId is null ? "" : "AND run_id = @run "
-                )}ORDER BY run_id, position LIMIT {MostQuestions}
+                WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {(runId is null ? "" : "AND run_id = @run ")}ORDER BY run_id,
+                  position LIMIT {MostQuestions}
                 """,
                 [.. runId is { } run ? [("run", run, ColumnKind.Uuid)] : Array.Empty<StatementParameter>()]
             ),

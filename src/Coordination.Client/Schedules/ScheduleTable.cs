@@ -151,22 +151,19 @@ internal sealed class ScheduleTable(SqlDialect sql)
     /// <summary>A query for <see cref="ReadInfo"/> with the columns <c>tenant</c> and <c>name</c>, to which the caller appends its WHERE clause.</summary>
     public string Infos(bool withPlan) =>
         $"""
-            SELECT * FROM (SELECT {string.Join(", ", Columns.Split(", ").Select(column => $"s.{column}"))}, {(
-                withPlan ? "s.plan" : "''"
-            )} AS plan, s.error,
+            SELECT * FROM (SELECT {string.Join(", ", Columns.Split(", ").Select(column => $"s.{column}"))},
+              {(withPlan ? "s.plan" : "''")} AS plan, s.error,
               COALESCE(r.run_id, s.last_run_id) AS run_id, s.last_run_at, lower(r.status) AS status, r.reason,
-              (SELECT j.problems FROM {sql.Table(
-                "run_rejection"
-            )} j WHERE r.run_id IS NULL AND j.run_id = s.last_run_id ORDER BY j.at DESC LIMIT 1) AS problems,
+              (SELECT j.problems FROM {sql.Table("run_rejection")} j WHERE r.run_id IS NULL AND j.run_id = s.last_run_id
+                ORDER BY j.at DESC LIMIT 1) AS problems,
               d.reason AS letter_reason, d.detail AS letter_detail,
               CASE WHEN r.run_id IS NOT NULL OR s.last_run_id IS NULL THEN FALSE
-                ELSE s.last_submitted_at > (SELECT {sql.NowPlus($"-{InTransitMs}")}) OR s.last_run_id IN (SELECT o.group_id FROM {sql.Table(
-                "outbox"
-            )} o WHERE o.token IS NULL AND o.group_id IS NOT NULL) END AS is_pending
+                ELSE s.last_submitted_at > (SELECT {sql.NowPlus($"-{InTransitMs}")})
+                  OR s.last_run_id IN (SELECT o.group_id FROM {sql.Table("outbox")} o WHERE o.token IS NULL
+                  AND o.group_id IS NOT NULL) END AS is_pending
               FROM {table} s
-              LEFT JOIN {sql.Table("run")} r ON r.run_id = COALESCE((SELECT j.joined_run_id FROM {sql.Table(
-                "run_join"
-            )} j WHERE j.run_id = s.last_run_id), s.last_run_id)
+              LEFT JOIN {sql.Table("run")} r ON r.run_id = COALESCE((SELECT j.joined_run_id FROM {sql.Table("run_join")} j
+                WHERE j.run_id = s.last_run_id), s.last_run_id)
               LEFT JOIN {sql.Table("dead_letter")} d ON d.id = (
                 SELECT max(l.id) FROM {sql.Table("own_submission_letter")} l WHERE r.run_id IS NULL AND l.group_id = s.last_run_id)
               WHERE s.deleted_at IS NULL) AS schedules

@@ -89,9 +89,8 @@ internal sealed class KnownNames(IUnitOfWorkFactory units)
         var asked = await units.QueryAsync(
             new Statement(
                 $"""
-                SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes}) FROM (SELECT kind, tool, args FROM {sql.Table(
-                    "effect_journal"
-                )} ORDER BY run_id DESC, seq DESC
+                SELECT DISTINCT substr(args, 1, {ModelAddress.MaxBytes})
+                  FROM (SELECT kind, tool, args FROM {sql.Table("effect_journal")} ORDER BY run_id DESC, seq DESC
                   LIMIT {RecentRows}) AS j WHERE kind = '{JournalKind.Intent}' AND tool LIKE '{StopScopes.Models}@%' AND args IS NOT NULL
                 """
             ),

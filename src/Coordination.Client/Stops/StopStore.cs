@@ -144,12 +144,10 @@ internal sealed class StopStore(IUnitOfWorkFactory units)
         var rows = await units.QueryAsync(
             new Statement(
                 $"""
-                SELECT 1 FROM ({tree}) AS t JOIN {sql.Table(
-                    "coord_v1_runs"
-                )} AS r ON r.run_id = t.run_id WHERE r.ended_at IS NULL OR EXISTS (
-                  SELECT 1 FROM {sql.Table(
-                    "coord_v1_steps"
-                )} AS s WHERE s.run_id = r.run_id AND s.status IN ('compensating', 'compensation-wait')) LIMIT 1
+                SELECT 1 FROM ({tree}) AS t JOIN {sql.Table("coord_v1_runs")} AS r ON r.run_id = t.run_id WHERE r.ended_at IS NULL
+                  OR EXISTS (
+                  SELECT 1 FROM {sql.Table("coord_v1_steps")} AS s WHERE s.run_id = r.run_id
+                    AND s.status IN ('compensating', 'compensation-wait')) LIMIT 1
                 """,
                 ("run", runId, ColumnKind.Uuid)
             ),

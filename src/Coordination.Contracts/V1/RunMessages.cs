@@ -88,6 +88,9 @@ public sealed record Problem
 
     /// <summary>What is wrong and how to mend it.</summary>
     public required string Message { get; init; }
+
+    /// <summary>The agent type that no worker has announced, if that is the problem. The host stores it, and does not send it.</summary>
+    internal string? UnknownAgentType { get; init; }
 }
 
 /// <summary>Asks to stop a run: gracefully first, by force after the grace time or at once when <see cref="Force"/> is set.</summary>

@@ -159,7 +159,7 @@ internal static class AgentsCommand
                     JsonSerializer.Deserialize<JsonElement>(reader.GetString(3)),
                     reader.GetBoolean(4),
                     reader.GetFieldValue<DateTimeOffset>(5),
-                    Heartbeats.IsAlive(reader.GetFieldValue<TimeSpan>(6), reader.Long(8)),
+                    Heartbeats.IsAlive(reader.GetFieldValue<TimeSpan>(6), reader.IsDBNull(8) ? null : reader.GetInt64(8)),
                     reader.IsDBNull(7) ? null : reader.GetString(7)
                 )
             );

@@ -36,6 +36,5 @@ internal sealed class CommandFailure(int exitCode, string message, IReadOnlyList
     public IReadOnlyList<object>? Details { get; } = details;
 
     /// <summary>Reports an argument that the library refused, without the parameter's name, which means nothing on a command line.</summary>
-    public static CommandFailure Of(int exitCode, ArgumentException refused) =>
-        new(exitCode, refused.Message.Split($" (Parameter '{refused.ParamName}')")[0], inner: refused);
+    public static CommandFailure Of(int exitCode, ArgumentException refused) => new(exitCode, Text.Cause(refused), inner: refused);
 }

@@ -39,9 +39,8 @@ internal static class MessageViews
                 $"""
                 SELECT id, name, sent_at, sent_by, read_by, problem, substr(payload, 1, {PreviewLength + 1}), seq,
                   count(*) OVER (), count(read_at) OVER (), count(problem) OVER ()
-                FROM {sql.Table(
-                    "run_message"
-                )} WHERE run_id = @run ORDER BY read_at IS NOT NULL AND problem IS NULL, seq DESC LIMIT {MaxRows}
+                FROM {sql.Table("run_message")} WHERE run_id = @run ORDER BY read_at IS NOT NULL AND problem IS NULL, seq DESC
+                  LIMIT {MaxRows}
                 """,
                 ("run", runId, ColumnKind.Uuid)
             ),

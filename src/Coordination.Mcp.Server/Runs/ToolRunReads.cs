@@ -30,20 +30,20 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
     /// <summary>Returns null until a host has accepted the run.</summary>
     public Task<ToolRun?> FindAsync(Guid id, CancellationToken cancellationToken) =>
         reads.FindAsync(
-            new Statement(
-                $"SELECT tenant, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {sql.Now}) FROM {sql.Table("coord_v1_runs")} WHERE run_id = @run AND joined_run_id IS NULL",
-                ("run", id, ColumnKind.Uuid)
-            ),
+            $"""
+            SELECT tenant, requester, business_scope, accepted_at, ended_at, COALESCE(ended_at, {Sql.Now}) AS ended_or_now
+            FROM coordination.coord_v1_runs WHERE run_id = {id} AND joined_run_id IS NULL
+            """,
             row => new ToolRun(
                 id,
-                row.GetString(0),
-                row.GetString(1),
-                row.Text(2),
-                sql.ReadTime(row, 3),
-                row.IsDBNull(4) ? null : sql.ReadTime(row, 4)
+                row.Text("tenant"),
+                row.Text("requester"),
+                row.TextOrNull("business_scope"),
+                row.Time("accepted_at"),
+                row.TimeOrNull("ended_at")
             )
             {
-                Retained = sql.ReadTime(row, 5) - sql.ReadTime(row, 3) + keepEnded,
+                Retained = row.Time("ended_or_now") - row.Time("accepted_at") + keepEnded,
             },
             cancellationToken
         );

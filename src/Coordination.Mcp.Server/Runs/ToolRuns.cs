@@ -216,7 +216,7 @@ internal sealed class ToolRuns(
         }
         catch (ArgumentException invalid)
         {
-            throw new ToolRefusal($"The arguments are invalid. {invalid.Message.Split(" (Parameter '")[0]}");
+            throw new ToolRefusal($"The arguments are invalid. {Text.Cause(invalid)}");
         }
         catch (InvalidOperationException conflict) when (conflict.InnerException is null)
         {

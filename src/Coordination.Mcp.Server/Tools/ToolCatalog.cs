@@ -15,28 +15,24 @@ internal sealed class ToolCatalog(IReadOnlyList<ServedTool> tools, Reads reads)
     {
         var chosen = tools.Where(filter).ToList();
         string[] types = [.. chosen.Where(tool => tool.IsAgent).Select(tool => tool.Plan.Steps[0].AgentType)];
-        var sql = reads.Dialect;
-        var query = new Statement(
-            $"""
-            SELECT agent_type, contract, input_schema, output_schema, CASE WHEN retired_from <= {sql.Now} THEN 1 ELSE 0 END,
-              CASE WHEN deprecated_from IS NULL THEN 0 ELSE 1 END, announced_at
-            FROM {sql.Table("coord_v1_agent_contracts")} WHERE {sql.AnyOf("agent_type", "@types")} ORDER BY contract
-            """,
-            ("types", types, ColumnKind.Text)
-        );
+        Sql query = $"""
+            SELECT agent_type, contract, input_schema, output_schema, COALESCE(retired_from <= {Sql.Now}, FALSE) AS is_retired,
+              deprecated_from IS NOT NULL AS is_deprecated, announced_at
+            FROM coordination.coord_v1_agent_contracts WHERE agent_type {types:in} ORDER BY contract
+            """;
         var announced =
             types.Length == 0
                 ? []
                 : await reads.QueryAsync(
                     query,
                     row => new AnnouncedContract(
-                        row.GetString(0),
-                        row.GetString(1),
-                        Schema(row.Text(2)),
-                        Schema(row.Text(3)),
-                        row.GetInt32(4) == 1,
-                        row.GetInt32(5) == 1,
-                        sql.Time(row, 6)
+                        row.Text("agent_type"),
+                        row.Text("contract"),
+                        Schema(row.TextOrNull("input_schema")),
+                        Schema(row.TextOrNull("output_schema")),
+                        row.Bool("is_retired"),
+                        row.Bool("is_deprecated"),
+                        row.TimeOrNull("announced_at")
                     ),
                     cancellationToken
                 );

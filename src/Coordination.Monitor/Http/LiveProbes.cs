@@ -124,10 +124,11 @@ internal sealed class LiveProbes(Reads reads)
     public async Task<(long Version, DateTimeOffset? ChangedAt)> ListAsync(CancellationToken cancellationToken)
     {
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT (SELECT max(version) FROM {T("monitor_run")}), (SELECT changed_at FROM {T("monitor_projection")} WHERE name = 'runs')"
-            ),
-            row => (row.Long(0) ?? 0, sql.Time(row, 1)),
+            $"""
+            SELECT (SELECT max(version) FROM coordination.monitor_run) AS version,
+              (SELECT changed_at FROM coordination.monitor_projection WHERE name = 'runs') AS changed_at
+            """,
+            row => (row.LongOrNull("version") ?? 0, row.TimeOrNull("changed_at")),
             cancellationToken
         );
         return rows[0];
@@ -136,13 +137,15 @@ internal sealed class LiveProbes(Reads reads)
     /// <summary>When the oldest entry was written that the list does not show yet; null: it shows all.</summary>
     public async Task<DateTimeOffset?> BehindAsync(CancellationToken cancellationToken)
     {
-        var column = reads.IsPostgres ? "tx" : "rowid";
+        var position = Sql.Of(dialect => dialect.IsSqlite ? "rowid" : "tx");
         var rows = await reads.QueryAsync(
-            new Statement(
-                $"SELECT min(h.at) FROM (SELECT at, run_id FROM {T("run_history")} WHERE {column} >= (SELECT position FROM {T("monitor_projection")} WHERE name = 'runs') LIMIT 2000) h "
-                    + $"LEFT JOIN {T("monitor_run")} m ON m.run_id = h.run_id WHERE m.run_id IS NULL OR m.updated_at < h.at"
-            ),
-            row => sql.Time(row, 0),
+            $"""
+            SELECT min(h.at) AS oldest FROM (
+              SELECT at, run_id FROM coordination.run_history
+              WHERE {position} >= (SELECT position FROM coordination.monitor_projection WHERE name = 'runs') LIMIT 2000) h
+            LEFT JOIN coordination.monitor_run m ON m.run_id = h.run_id WHERE m.run_id IS NULL OR m.updated_at < h.at
+            """,
+            row => row.TimeOrNull("oldest"),
             cancellationToken
         );
         return rows[0];

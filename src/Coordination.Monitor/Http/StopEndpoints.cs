@@ -73,7 +73,7 @@ internal static class StopEndpoints
                     "length" => "seconds",
                     _ => "name",
                 },
-                bad.Message.Split(" (Parameter '", 2)[0]
+                Client.Text.Cause(bad)
             );
         }
     }

@@ -233,7 +233,7 @@ internal static class OperationCheck
         }
         catch (ArgumentException bad)
         {
-            return Fault($"parameters.{bad.ParamName}", bad.Message.Split(" (Parameter '", 2)[0]);
+            return Fault($"parameters.{bad.ParamName}", Text.Cause(bad));
         }
     }
 

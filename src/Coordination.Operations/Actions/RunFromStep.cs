@@ -19,7 +19,7 @@ internal sealed class RunFromStep(Reads reads) : RerunReads(reads.Dialect)
         }
         catch (ArgumentException invalid)
         {
-            return invalid.Message.Split(" (Parameter '", 2)[0];
+            return Text.Cause(invalid);
         }
     }
 

@@ -40,8 +40,6 @@ internal sealed class Reads : IQueries, IAsyncDisposable
             (statement, cancellationToken) => QueryAsync(statement, row => row.GetFieldValue<byte[]>(0), cancellationToken)
         );
 
-    public bool IsPostgres => own is not null;
-
     public async Task<IReadOnlyList<T>> QueryAsync<T>(
         Statement statement,
         Func<DbDataReader, T> read,

@@ -59,9 +59,8 @@ internal sealed record StrayRoutes(IReadOnlyList<string> Exchanges, IReadOnlyLis
         $$"""
             V = {{Binary(virtualHost)}}, Ns = {{List(agentTypes.Select(Wire.AgentEndpoint))}}, U = <<"coordination">>,
             Agent = fun(<<"{{Wire.AgentEndpoint("")}}", _/binary>>) -> true; (_) -> false end,
-            Stray = fun(F, T) -> Agent(F) and (Agent(T) or lists:member(T, {{List(
-                QueueRights.Hosts
-            )}})) and (lists:member(F, Ns) or lists:member(T, Ns)) end,
+            Stray = fun(F, T) -> Agent(F) and (Agent(T) or lists:member(T, {{List(QueueRights.Hosts)}})) and (lists:member(F,
+              Ns) or lists:member(T, Ns)) end,
             Forwards = fun({_, _, _, N}, K, As) -> lists:any(fun({A, _, T}) -> (A == K) and Stray(N, T) end, As) end,
             [rabbit_amqqueue:delete(Q, false, false, U) || Q <- rabbit_amqqueue:list(V),
             Forwards(amqqueue:get_name(Q), <<"x-dead-letter-exchange">>, amqqueue:get_arguments(Q))],
@@ -70,9 +69,7 @@ internal sealed record StrayRoutes(IReadOnlyList<string> Exchanges, IReadOnlyLis
             [X || [{name, X}, {arguments, As}] <- rabbit_exchange:info_all(V, [name, arguments]), Forwards(X, <<"alternate-exchange">>, As)]),
             [{rabbit_exchange:delete(X, false, U), rabbit_exchange:declare(X, fanout, true, false, false, [], U)} || X <- Xs],
             [rabbit_binding:add(B, U) || {_, S, _, D, _} = B <- Good, lists:member(S, Xs) or lists:member(D, Xs)], ok.
-            """.ReplaceLineEndings(
-            " "
-        );
+            """.ReplaceLineEndings(" ");
 
     private static string List(IEnumerable<string> names) => $"[{string.Join(", ", names.Select(Binary))}]";
 

@@ -17,9 +17,7 @@ internal sealed record TeamChange(Team? Before, Team After)
     public static string ShrinksTo(Team team) =>
         $"""
             EXISTS (SELECT FROM coordination.team WHERE name = '{team.Name}' AND (tenant <> '{team.Tenant}' OR for_people AND NOT {team.ForPeople}
-                OR NOT array_remove(string_to_array(agents || ',' || voters, ','), '') <@ string_to_array('{string.Join(
-                ',',
-                team.Types
-            )}', ',')))
+                OR NOT array_remove(string_to_array(agents || ',' || voters, ','),
+                  '') <@ string_to_array('{string.Join(',', team.Types)}', ',')))
             """;
 }

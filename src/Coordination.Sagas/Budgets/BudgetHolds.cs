@@ -28,12 +28,10 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units, SpendLedger ledger)
                 $"""
                 SELECT w.budget_id, count(*), max(CASE WHEN b.id IS NULL OR b.mode <> 'hold' OR b.revision <> w.revision OR b.period_end <= {sql.Now}
                     OR r.run_id IS NULL OR r.ended_at IS NOT NULL OR {IsPriced("w")}
-                    OR NOT EXISTS (SELECT 1 FROM {sql.Table(
-                    "spend_alert"
-                )} a WHERE a.id = 'budget-held ' || b.id || ' ' || b.revision) THEN 1 ELSE 0 END)
-                FROM {waits} w LEFT JOIN {sql.Table("budget")} b ON b.id = w.budget_id LEFT JOIN {sql.Table(
-                    "run"
-                )} r ON r.run_id = w.run_id GROUP BY w.budget_id
+                    OR NOT EXISTS (SELECT 1 FROM {sql.Table("spend_alert")} a
+                      WHERE a.id = 'budget-held ' || b.id || ' ' || b.revision) THEN 1 ELSE 0 END)
+                FROM {waits} w LEFT JOIN {sql.Table("budget")} b ON b.id = w.budget_id LEFT JOIN {sql.Table("run")} r
+                  ON r.run_id = w.run_id GROUP BY w.budget_id
                 """
             ),
             row => (Id: row.GetString(0), Steps: row.GetInt64(1), HasChanged: row.GetInt32(2) == 1),
@@ -53,9 +51,8 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units, SpendLedger ledger)
     /// <summary>The step was held for an unknown price, and the list has that price or has changed since. The step then asks again.</summary>
     private string IsPriced(string wait) =>
         $"""
-            ({wait}.unpriced_model IS NOT NULL AND (EXISTS (SELECT 1 FROM {sql.Table(
-                "model_price"
-            )} p WHERE p.model = lower({wait}.unpriced_model))
+            ({wait}.unpriced_model IS NOT NULL AND (EXISTS (SELECT 1 FROM {sql.Table("model_price")} p
+              WHERE p.model = lower({wait}.unpriced_model))
               OR {wait}.since <= (SELECT max(changed_at) FROM {sql.Table("model_price")})))
             """;
 
@@ -87,10 +84,8 @@ internal sealed class BudgetHolds(IUnitOfWorkFactory units, SpendLedger ledger)
                 new Statement(
                     $"""
                     DELETE FROM {waits} WHERE budget_id = @id AND (run_id, step_id) IN (
-                      SELECT run_id, step_id FROM {waits} w WHERE budget_id = @id AND CASE WHEN {condition} THEN {Attempts.TryLock(
-                        sql,
-                        "w"
-                    )} ELSE FALSE END
+                      SELECT run_id, step_id FROM {waits} w WHERE budget_id = @id AND CASE
+                        WHEN {condition} THEN {Attempts.TryLock(sql, "w")} ELSE FALSE END
                       ORDER BY since LIMIT {most} {sql.ForUpdateSkipLocked})
                     RETURNING run_id, step_id
                     """,

@@ -12,8 +12,7 @@ internal sealed class OptionalTables(SqlDialect sql)
     {
         if (found.ContainsKey(table))
             return true;
-        var query = sql.IsSqlite ? "SELECT 1 FROM sqlite_master WHERE name = @table" : "SELECT 1 WHERE to_regclass(@table) IS NOT NULL";
-        var rows = await work.QueryAsync(new Statement(query, ("table", sql.Table(table), ColumnKind.Text)), _ => 1, cancellationToken);
+        var rows = await work.QueryAsync(sql.TableExists(table), _ => 1, cancellationToken);
         return rows.Count > 0 && (found[table] = true);
     }
 }

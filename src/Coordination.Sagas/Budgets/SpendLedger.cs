@@ -129,10 +129,10 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                 new Statement(
                     $"""
                     WITH RECURSIVE above (run_id, origin_run_id) AS (
-                      SELECT run_id, origin_run_id FROM {sql.Table("run_chain")} WHERE {sql.AnyOf("run_id", "@runs")} AND kind <> 'detached'
-                      UNION SELECT c.run_id, c.origin_run_id FROM above JOIN {sql.Table(
-                        "run_chain"
-                    )} c ON c.run_id = above.origin_run_id AND c.kind <> 'detached')
+                      SELECT run_id, origin_run_id FROM {sql.Table("run_chain")} WHERE {sql.AnyOf("run_id", "@runs")}
+                        AND kind <> 'detached'
+                      UNION SELECT c.run_id, c.origin_run_id FROM above JOIN {sql.Table("run_chain")} c ON c.run_id = above.origin_run_id
+                        AND c.kind <> 'detached')
                     SELECT run_id, origin_run_id FROM above
                     """,
                     ("runs", calls.Select(call => call.RunId).Distinct().ToArray(), ColumnKind.Uuid)
@@ -209,23 +209,19 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
             new Statement(
                 $"""
                 WITH due AS MATERIALIZED (
-                  SELECT * FROM {sql.Table(
-                    "spend"
-                )} s WHERE NOT settled AND id > @after AND (state IN ('ended', 'void') OR NOT {Attempts.IsRunning(sql, "s")})
+                  SELECT * FROM {sql.Table("spend")} s WHERE NOT settled AND id > @after
+                    AND (state IN ('ended', 'void') OR NOT {Attempts.IsRunning(sql, "s")})
                   ORDER BY id LIMIT {Batch} {sql.ForUpdateSkipLocked}),
                 typed AS MATERIALIZED (
-                  SELECT due.*, COALESCE(agent_type, (SELECT v.agent_type FROM {sql.Table(
-                    "coord_v1_steps"
-                )} v WHERE v.run_id = due.run_id AND v.step_id = due.step_id),
+                  SELECT due.*, COALESCE(agent_type,
+                    (SELECT v.agent_type FROM {sql.Table("coord_v1_steps")} v WHERE v.run_id = due.run_id AND v.step_id = due.step_id),
                     CASE WHEN step_id LIKE 'vote-_~%' THEN substr(step_id, 8) END, 'unknown') AS type FROM due)
                 SELECT s.id, s.run_id, s.at, s.state, s.type, s.model, s.budgets, s.charged_usd, s.charged_tokens, s.usd, s.tokens, COALESCE(c.chain_id, s.run_id),
-                  r.budgets, COALESCE(s.tenant, r.tenant, {OfBallot("tenant")}'unknown'), COALESCE(c.requester, r.requester, {OfBallot(
-                    "requester"
-                )}''), COALESCE(t.owner, ''), s.accuracy
+                  r.budgets, COALESCE(s.tenant, r.tenant, {OfBallot("tenant")}'unknown'),
+                    COALESCE(c.requester, r.requester, {OfBallot("requester")}''), COALESCE(t.owner, ''), s.accuracy
                 FROM typed s LEFT JOIN {sql.Table("run_chain")} c ON c.run_id = s.run_id
-                LEFT JOIN {sql.Table(
-                    "run"
-                )} r ON r.run_id = CASE WHEN c.kind = 'ballot' THEN c.origin_run_id WHEN s.step_id NOT LIKE '%~%' THEN s.run_id END
+                LEFT JOIN {sql.Table("run")} r ON r.run_id = CASE WHEN c.kind = 'ballot' THEN c.origin_run_id
+                  WHEN s.step_id NOT LIKE '%~%' THEN s.run_id END
                 LEFT JOIN {sql.Table("agent_type")} t ON t.agent_type = s.type
                 ORDER BY s.id
                 """,
@@ -296,9 +292,8 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
     private Statement AddToRun(Guid runId, string scope, Spend spend) =>
         new(
             $"""
-            INSERT INTO {sql.Table(
-                "run_cost"
-            )} AS sums (run_id, scope, {Sums}, changed_at) VALUES (@run, @scope, @usd, @tokens, @calls, @unknown, @estimated, {sql.Now})
+            INSERT INTO {sql.Table("run_cost")} AS sums (run_id, scope, {Sums}, changed_at) VALUES (@run, @scope, @usd, @tokens, @calls,
+              @unknown, @estimated, {sql.Now})
             ON CONFLICT (run_id, scope) DO UPDATE SET {Added}, changed_at = excluded.changed_at
             """,
             [("run", runId, ColumnKind.Uuid), ("scope", scope, ColumnKind.Text), .. Values(spend)]

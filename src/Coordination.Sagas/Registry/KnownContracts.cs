@@ -16,9 +16,8 @@ internal sealed class KnownContracts : IDisposable
         var closed = new Statement(
             $"""
             WITH retired AS (
-              SELECT agent_type, contract, retired_from, successor FROM {sql.Table(
-                "contract_deprecation"
-            )} WHERE retired_from <= {sql.Now}),
+              SELECT agent_type, contract, retired_from, successor FROM {sql.Table("contract_deprecation")}
+                WHERE retired_from <= {sql.Now}),
             changed AS (
               SELECT DISTINCT agent_type, contract FROM {sql.Table("contract_schema")}
               WHERE @strict AND accepted_at IS NULL AND last_seen_at > {sql.NowPlus("@ago")})

@@ -112,10 +112,8 @@ internal abstract class RerunReads(SqlDialect sql)
             new Statement(
                 $"""
                 SELECT DISTINCT run_id, step_id, tool FROM {sql.Table("effect")}
-                WHERE {sql.AnyOf(
-                    "run_id",
-                    "@runs"
-                )} AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone') AND class NOT IN ('pure', 'idempotent')
+                WHERE {sql.AnyOf("run_id", "@runs")} AND NOT compensating AND status NOT IN ('failed', 'retryable', 'notdone')
+                  AND class NOT IN ('pure', 'idempotent')
                 ORDER BY 3 LIMIT {MaxRows}
                 """,
                 ("runs", runs, ColumnKind.Uuid)

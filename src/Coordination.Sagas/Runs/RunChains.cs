@@ -101,9 +101,8 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
         var journal = sql.Table("effect_journal");
         var onlyPaid = await tables.HasAsync(work, "effect_journal", token)
             ? $"""
-                EXISTS (SELECT 1 FROM {sql.Table(
-                    "spend"
-                )} s WHERE s.run_id = @run AND s.state <> 'void') AND NOT EXISTS (SELECT 1 FROM {journal} j
+                EXISTS (SELECT 1 FROM {sql.Table("spend")} s WHERE s.run_id = @run AND s.state <> 'void')
+                  AND NOT EXISTS (SELECT 1 FROM {journal} j
                   WHERE j.run_id = @run AND j.kind = 'outcome' AND j.class <> 'pure' AND j.status IN ('succeeded', 'accepted') AND j.effect_key <> @key)
                 """
             : "FALSE";

@@ -28,7 +28,6 @@ namespace Coordination.Sagas.Runs;
 [JsonSerializable(typeof(Dictionary<string, JsonElement>))]
 [JsonSerializable(typeof(IReadOnlyList<string>))]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
-[JsonSerializable(typeof(IReadOnlyList<Problem>))]
 [JsonSerializable(typeof(IReadOnlyList<AnnouncedMcpServer>))]
 internal sealed partial class RunJson : JsonSerializerContext
 {

@@ -17,9 +17,8 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
 
     private volatile KnownAgents met = KnownAgents.None;
     private readonly string readTypes = $"""
-        SELECT t.agent_type, c.contract, EXISTS (SELECT 1 FROM {sql.Table(
-            "agent_instance"
-        )} i WHERE i.agent_type = t.agent_type AND NOT i.compensates)
+        SELECT t.agent_type, c.contract, EXISTS (SELECT 1 FROM {sql.Table("agent_instance")} i WHERE i.agent_type = t.agent_type
+          AND NOT i.compensates)
           AND NOT EXISTS (SELECT 1 FROM {sql.Table("agent_instance")} i WHERE i.agent_type = t.agent_type AND i.compensates)
         FROM {sql.Table("agent_type")} t LEFT JOIN {sql.Table("agent_contract")} c ON c.agent_type = t.agent_type
         """;
@@ -322,7 +321,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                 ("run", runId, ColumnKind.Uuid),
                 ("tenant", cause.Tenant, ColumnKind.Text),
                 ("reason", problems[0].Code, ColumnKind.Text),
-                ("problems", JsonSerializer.Serialize(problems, RunJson.Default.IReadOnlyListProblem), ColumnKind.Text)
+                ("problems", StoredProblem.Write(problems), ColumnKind.Text)
             )
         );
 

@@ -40,9 +40,8 @@ internal sealed partial class SpendKeeper : PeriodicService
             await units.QueryAsync(
                 new Statement(
                     $"""
-                    SELECT (SELECT min(id) FROM {sql.Table("spend")} WHERE NOT settled) IS NOT NULL, EXISTS (SELECT 1 FROM {sql.Table(
-                        "budget_wait"
-                    )}),
+                    SELECT (SELECT min(id) FROM {sql.Table("spend")} WHERE NOT settled) IS NOT NULL,
+                      EXISTS (SELECT 1 FROM {sql.Table("budget_wait")}),
                       EXISTS (SELECT 1 FROM {sql.Table("spend_alert")} WHERE NOT logged)
                     """
                 ),

@@ -43,12 +43,11 @@ internal sealed partial class DeadLetters
     }
 
     /// <summary>Stores the message as an outbox row of its team, so that a host checks its destination again before it publishes it.</summary>
+    // csharpier-ignore
     private Statement AsRowOf(string team, long id, OutgoingMessage message) =>
         new(
             $"""
-            INSERT INTO {sql.Table(
-                "outbox"
-            )} (message_id, group_id, message_type, destination, endpoint, content_type, body, mandatory, meta, written_by,
+            INSERT INTO {sql.Table("outbox")} (message_id, group_id, message_type, destination, endpoint, content_type, body, mandatory, meta, written_by,
                 due_at, created_at, ordered, attempts)
             SELECT message_id, group_id, message_type, destination, endpoint, content_type, @body, mandatory, @meta, @team, {sql.Now}, {sql.Now}, FALSE, 0
             FROM {table} WHERE id = @id

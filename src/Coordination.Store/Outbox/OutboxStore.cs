@@ -117,6 +117,7 @@ internal sealed class OutboxStore : IOutboxStore
             )
         );
 
+    // csharpier-ignore
     public async Task PostponeAsync(IReadOnlyList<long> ids, string error, TimeSpan delay, bool counts, CancellationToken cancellationToken)
     {
         var notes = counts ? await NotesAsync(ids, error, cancellationToken) : [];
@@ -138,10 +139,7 @@ internal sealed class OutboxStore : IOutboxStore
                 new Statement(
                     $"""
                 UPDATE {outbox} SET due_at = {later} WHERE due_at < {later} AND id IN (
-                    SELECT f.id FROM (SELECT group_id, min(id) AS id FROM {outbox} WHERE {sql.AnyOf(
-                    "id",
-                    "@ids"
-                )} AND ordered GROUP BY group_id) head
+                    SELECT f.id FROM (SELECT group_id, min(id) AS id FROM {outbox} WHERE {sql.AnyOf("id", "@ids")} AND ordered GROUP BY group_id) head
                     JOIN {outbox} f ON f.group_id = head.group_id AND f.ordered AND f.id > head.id AND f.id < head.id + {Followers})
                 """,
                     Ids(ids),

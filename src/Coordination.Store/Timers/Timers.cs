@@ -5,15 +5,14 @@ internal sealed class Timers(IUnitOfWorkFactory units, IOutboxRelay relay) : ITi
     private readonly SqlDialect sql = units.Dialect;
     private readonly string outbox = units.Dialect.Table("outbox");
 
+    // csharpier-ignore
     public Task<IReadOnlyList<PendingTimer>> ListAsync(Guid? groupId, int limit, CancellationToken cancellationToken = default) =>
         CallerContext.Leave(() =>
             units.QueryAsync(
                 new Statement(
                     $"""
                 SELECT token, due_at, message_type, destination, group_id FROM {outbox}
-                WHERE token IS NOT NULL AND handed_over_at IS NULL {(
-                    groupId is null ? "" : "AND group_id = @group_id"
-                )} ORDER BY due_at, id LIMIT @limit
+                WHERE token IS NOT NULL AND handed_over_at IS NULL {(groupId is null ? "" : "AND group_id = @group_id")} ORDER BY due_at, id LIMIT @limit
                 """,
                     ("group_id", groupId, ColumnKind.Uuid),
                     ("limit", limit, ColumnKind.Int64)

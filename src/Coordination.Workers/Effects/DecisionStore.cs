@@ -89,18 +89,5 @@ internal sealed class DecisionStore(IUnitOfWorkFactory units)
 
     /// <summary>Checks that the table exists before it is queried: on PostgreSQL a statement on a missing table fails those sent with it.</summary>
     private async Task<bool> ExistsAsync(CancellationToken cancellationToken) =>
-        exists =
-            exists
-            || (
-                await units.QueryAsync(
-                    new Statement(
-                        sql.IsEmbedded
-                            ? "SELECT EXISTS (SELECT 1 FROM sqlite_master WHERE name = @name)"
-                            : "SELECT to_regclass(@name) IS NOT NULL",
-                        ("name", decisions, ColumnKind.Text)
-                    ),
-                    row => row.GetBoolean(0),
-                    cancellationToken
-                )
-            )[0];
+        exists = exists || await units.QueryAsync(sql.TableExists("ballot_decision"), _ => 1, cancellationToken) is [_];
 }

@@ -90,8 +90,8 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
         await far.ReadAsync(
             $"""
             INSERT INTO coordination.retry_budget (backend, slot, worker, firsts, retries)
-            SELECT 'slow', CAST(extract(epoch FROM now()) AS bigint) / {(long)
-                RetryRules.Slot.TotalSeconds} + n, 'w', 0, 1000 FROM generate_series(0, 9) n
+            SELECT 'slow', CAST(extract(epoch FROM now()) AS bigint) / {(long)RetryRules.Slot.TotalSeconds} + n, 'w', 0, 1000
+              FROM generate_series(0, 9) n
             """
         );
         await far.ReadAsync("UPDATE coordination.retry_budget SET retries = 1000");
@@ -197,9 +197,8 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
         $"""
             INSERT INTO coordination.step_claim (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, epoch, crashes, expires_at,
               cancel_requested, message, envelope, created_at, claimed_at)
-            VALUES (gen_random_uuid(), '{run}', '{step}', {attempt}, {compensating}, '{type ?? team + "-work"}', '{Intruders.TenantOf(
-                team
-            )}', 'done', 0, 0,
+            VALUES (gen_random_uuid(), '{run}', '{step}', {attempt}, {compensating}, '{type ?? team + "-work"}',
+              '{Intruders.TenantOf(team)}', 'done', 0, 0,
               now(), FALSE, '', '', now(), now()) ON CONFLICT DO NOTHING
             """;
 
@@ -213,9 +212,8 @@ public sealed class When_a_team_writes_rows(Intruders intruders)
         $"""
             INSERT INTO coordination.outbox (message_id, due_at, created_at, group_id, ordered, message_type, destination, endpoint, content_type, body, meta,
               mandatory, attempts)
-            VALUES ({id}, {due}, now(), {group}, {group != "NULL"}, 'run.cancel.v1', '{Wire.Address(
-                Wire.BallotsEndpoint
-            )}', '{Wire.BallotsEndpoint}',
+            VALUES ({id}, {due}, now(), {group}, {group != "NULL"}, 'run.cancel.v1', '{Wire.Address(Wire.BallotsEndpoint)}',
+              '{Wire.BallotsEndpoint}',
               {contentType}, '', {meta}, TRUE, 0)
             """;
 

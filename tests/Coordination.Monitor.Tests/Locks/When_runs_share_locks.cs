@@ -72,7 +72,7 @@ public abstract class When_runs_share_locks(bool postgres) : IAsyncLifetime
         Rows(await host.GetAsync("locks?tenant=default", "viewer,of:red")).ShouldBeEmpty();
 
         var reads = host.Get<Reads>();
-        var sources = await new ProjectionReads(reads, reads.IsPostgres).SourcesAsync([first], Stop);
+        var sources = await new ProjectionReads(reads).SourcesAsync([first], Stop);
         var facts = (await new StuckReads(reads).OfAsync(sources, Stop))[0];
         StuckRun.Of(facts with { Now = facts.Now.AddMinutes(5) }).Reason.ShouldBeNull();
         (await host.Get<LockReads>().OverdueAsync(facts.Now - LockAttention.After, Stop)).ShouldBeEmpty();

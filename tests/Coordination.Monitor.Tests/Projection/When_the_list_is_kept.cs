@@ -140,7 +140,7 @@ public sealed class When_the_list_is_kept : IAsyncLifetime
         await list.OpenAsync(Stop);
         while (await list.FillAsync(Stop)) { }
 
-        (await new ProjectionReads(link, postgres: true).ChangedAsync(list.State.Position, Stop)).Runs.ShouldBeEmpty();
+        (await new ProjectionReads(link).ChangedAsync(list.State.Position, Stop)).Runs.ShouldBeEmpty();
         var runs = await RunsAsync();
         await using (var session = await database.OpenConnectionAsync(Stop))
             await EndAsync(session, runs[0]);

@@ -77,7 +77,8 @@ public sealed class When_a_query_is_read
                 var query = QueryText.Parse(text);
                 foreach (var condition in RunFilter.Of(query.Clauses, Now))
                 {
-                    var sql = new RunFilterSql(new Coordination.Store.PostgresDialect(false), true, Now).Where([condition]);
+                    var dialect = new Coordination.Store.PostgresDialect(false);
+                    var sql = new RunFilterSql(dialect, Now).All([condition]).For(dialect).Text;
                     // Nothing of the text is in the SQL, but for the words of a search's own quotation.
                     sql.ShouldNotContain("'a");
                 }

@@ -104,7 +104,7 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
         var run = await Host.RunAsync(Support("sleeper"));
 
         var (reads, stop) = (Host.Get<Reads>(), TestContext.Current.CancellationToken);
-        var steps = (await new ProjectionReads(reads, reads.IsPostgres).SourcesAsync([run], stop))[0].Steps;
+        var steps = (await new ProjectionReads(reads).SourcesAsync([run], stop))[0].Steps;
         var used = MarkRules.UsageOf(steps, (await StepActivity.ReadAsync(reads, [run], stop))[run]);
         steps[0].WorkedMs.ShouldNotBeNull().ShouldBeGreaterThan(250);
         used[0].WorkedMs.ShouldNotBeNull().ShouldBeLessThan(steps[0].WorkedMs!.Value - 250);

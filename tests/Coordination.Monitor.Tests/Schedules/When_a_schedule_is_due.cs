@@ -289,9 +289,7 @@ public abstract class When_a_schedule_is_due(ScheduleHost fixture) : IAsyncLifet
             .GetString()
             .ShouldEndWith($"'write' waits for the run's start at {start:u}.");
         var reads = host.Get<Reads>();
-        var facts = (
-            await new StuckReads(reads).OfAsync(await new ProjectionReads(reads, reads.IsPostgres).SourcesAsync([later], Stop), Stop)
-        )[0];
+        var facts = (await new StuckReads(reads).OfAsync(await new ProjectionReads(reads).SourcesAsync([later], Stop), Stop))[0];
         StuckRun.Of(facts with { Now = facts.Now.AddDays(1) }).Reason.ShouldBeNull();
 
         var soon = TimeProvider.System.GetUtcNow().AddMilliseconds(500);

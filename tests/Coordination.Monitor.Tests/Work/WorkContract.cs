@@ -407,13 +407,11 @@ public abstract class WorkContract
             await host.Units.ExecuteAsync(
                 new Statement(
                     $"""
-                    INSERT INTO {sql.Table(
-                        "step_claim"
-                    )} (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, epoch, crashes, expires_at, cancel_requested,
+                    INSERT INTO {sql.Table("step_claim")} (id, run_id, step_id, attempt, compensating, agent_type, tenant, state, epoch,
+                      crashes, expires_at, cancel_requested,
                       needs_definition, message, envelope, created_at, claimed_at)
-                    VALUES (@id, @run, @step, 1, FALSE, 'payer', 'default', 'open', 1, 0, {sql.NowPlus(
-                        "99999999"
-                    )}, FALSE, 'payer.old', @message, @envelope, {sql.Now}, {sql.Now})
+                    VALUES (@id, @run, @step, 1, FALSE, 'payer', 'default', 'open', 1, 0, {sql.NowPlus("99999999")}, FALSE, 'payer.old',
+                      @message, @envelope, {sql.Now}, {sql.Now})
                     """,
                     ("id", Guid.CreateVersion7(), ColumnKind.Uuid),
                     ("run", run, ColumnKind.Uuid),

@@ -1,9 +1,9 @@
 using System.Data.Common;
-using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
+using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
 using Coordination.Workers;
@@ -26,6 +26,7 @@ internal sealed class RunWork
     {
         this.world = world;
         accounts = new RunAccounts(world);
+        Shared = new SharedResources(world);
         world.Broker.Declare(Wire.RunsEndpoint);
         world.Broker.Declare(Wire.AgentEndpoint(AgentType));
         for (var run = 0; run < world.Scenario.Runs; run++)
@@ -33,6 +34,8 @@ internal sealed class RunWork
             submissions.Add(Plans.Draw(world.Dice));
         }
     }
+
+    public SharedResources Shared { get; }
 
     /// <summary>The product's parts that move runs in a process.</summary>
     public static void Register(Node node, IServiceCollection services)
@@ -108,6 +111,8 @@ internal sealed class RunWork
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<EndsHere>()
         ));
+        services.AddSingleton<SpendKeeper>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LockSweep>(provider, options.KeepEnded));
         services.AddSingleton<StopStore>();
         services.AddSingleton<KnownStops>();
         services.AddSingleton<PausedWork>();
@@ -156,6 +161,16 @@ internal sealed class RunWork
         loops.Add(node.Get<LeaseKeeper>());
         loops.Add(node.Get<ClaimRecovery>());
         loops.Add(node.Get<CancelWatch>());
+        if (runs.submissions.Exists(submission => submission.Plan.Budget is not null))
+        {
+            loops.Add(node.Get<SpendKeeper>());
+        }
+
+        if (runs.submissions.Exists(submission => submission.Plan.Steps.Any(step => step.Locks is not null)))
+        {
+            loops.Add(node.Get<LockSweep>());
+        }
+
         foreach (var (endpoint, handle) in new RunPipeline(node).Endpoints)
         {
             node.Link.Add(new Receiver(node, endpoint, node.World.Scenario.Concurrency, handle));
@@ -183,10 +198,14 @@ internal sealed class RunWork
                 ? $"{called} called runs have not ended{Parked()}"
             : ended < submissions.Count ? $"{ended} of {submissions.Count} runs ended{Parked()}"
             : world.Ground.Count("SELECT count(*) FROM step_claim WHERE state = 'open'") is > 0 and var open ? $"{open} claims open"
-            : null;
+            : Shared.Unrest();
     }
 
-    public void Audit() => accounts.Audit();
+    public void Audit()
+    {
+        accounts.Audit();
+        Shared.Audit(submissions);
+    }
 
     private string Parked() =>
         string.Concat(world.Ground.Read("SELECT message_type || ' ' || detail FROM dead_letter", row => $"; parked {row.GetString(0)}"));
@@ -242,72 +261,4 @@ internal sealed class RunWork
             }
         }
     }
-}
-
-/// <summary>Plans of one to four steps, side by side or in a row, some of which fail or can be undone.</summary>
-internal static class Plans
-{
-    public static SubmitRun Draw(Dice dice)
-    {
-        var steps = dice.Between(1, 4);
-        var fails = dice.Falls(0.35) ? steps - 1 : -1;
-        return new SubmitRun
-        {
-            RunId = dice.Id(),
-            Requester = "simulation",
-            Plan = new RunPlan
-            {
-                Name = "simulated",
-                DeadlineMs = dice.Between(20_000, 60_000),
-                Steps = [.. Enumerable.Range(0, steps).Select(step => Step(dice, step, step == fails))],
-            },
-        };
-    }
-
-    /// <summary>What a step calls: one step that works for a moment, or for some seconds. It can be undone, or it is a pivot.</summary>
-    public static RunPlan Called(int number, bool pivots) =>
-        new()
-        {
-            Name = "called",
-            Steps =
-            [
-                new PlanStep
-                {
-                    Id = "c",
-                    AgentType = RunWork.AgentType,
-                    Input = JsonSerializer.SerializeToElement(
-                        new Dictionary<string, object>
-                        {
-                            ["ms"] = number == 0 ? 10 : 2_000,
-                            ["fails"] = false,
-                            ["calls"] = 0,
-                            ["pivots"] = false,
-                        }
-                    ),
-                    Retry = new RetryPolicy { MaxAttempts = 4, BaseDelayMs = 100 },
-                    Pivot = pivots ? true : null,
-                    Compensation = pivots ? null : new CompensationPlan { AgentType = RunWork.AgentType, TimeoutMs = 5_000 },
-                },
-            ],
-        };
-
-    private static PlanStep Step(Dice dice, int number, bool fails) =>
-        new()
-        {
-            Id = $"s{number}",
-            AgentType = RunWork.AgentType,
-            Input = JsonSerializer.SerializeToElement(
-                new Dictionary<string, object>
-                {
-                    ["ms"] = dice.One([10, 500, 3_000, 8_000]),
-                    ["fails"] = fails,
-                    ["calls"] = dice.One([0, 0, 0, 1, 2]),
-                    ["pivots"] = dice.Falls(0.2),
-                }
-            ),
-            DependsOn = number > 0 && (fails || dice.Falls(0.7)) ? [$"s{number - 1}"] : null,
-            TimeoutMs = dice.Between(4_000, 15_000),
-            Retry = new RetryPolicy { MaxAttempts = 4, BaseDelayMs = 100 },
-            Compensation = dice.Falls(0.7) ? new CompensationPlan { AgentType = RunWork.AgentType, TimeoutMs = 5_000 } : null,
-        };
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Workers;
+using Microsoft.Extensions.AI;
 
 namespace Coordination.Simulation;
 
@@ -12,6 +13,12 @@ internal sealed class SimulatedAgent(Node node) : ICompensatingAgent<JsonElement
         await Task.WhenAll(
             Enumerable.Range(0, calls).Select(number => context.CallAsync($"c{number}", Plans.Called(number, pivots), cancellationToken))
         );
+        for (var ask = 0; ask < input.GetProperty("asks").GetInt32(); ask++)
+        {
+            using var model = new SimulatedModel(node, context.RunId);
+            await context.Ask(model, [new(ChatRole.User, $"Question {ask}")], new() { MaxOutputTokens = SimulatedModel.Tokens });
+        }
+
         await WorkAsync("do", input, context, cancellationToken);
         return input.GetProperty("fails").GetBoolean()
             ? throw new PermanentFailure("The input says so.")
@@ -24,6 +31,7 @@ internal sealed class SimulatedAgent(Node node) : ICompensatingAgent<JsonElement
     private async Task WorkAsync(string tool, JsonElement input, AgentContext context, CancellationToken cancellationToken)
     {
         var world = node.World;
+        using var locks = world.Runs.Shared.Enter(node, context.RunId, context.StepId, input.GetProperty("locks").Deserialize<string[]>()!);
         var working = world.Runs.Begin(node, context.RunId, context.StepId, context.Attempt, tool);
         try
         {

@@ -21,10 +21,10 @@ public abstract partial class EffectContract
         return node.Units.ExecuteAsync(
             new Statement(
                 $"""
-                CREATE TABLE {sql.Table("ballot_decision")} (ballot_id {(
-                    sql.IsEmbedded ? "TEXT" : "uuid"
-                )} PRIMARY KEY, tenant text NOT NULL, outcome text NOT NULL,
-                  option text NULL, arguments_hash {(sql.IsEmbedded ? "BLOB" : "bytea")} NULL, tier text NOT NULL, decided_by text NOT NULL,
+                CREATE TABLE {sql.Table("ballot_decision")} (ballot_id {(sql.IsEmbedded ? "TEXT" : "uuid")} PRIMARY KEY,
+                  tenant text NOT NULL, outcome text NOT NULL,
+                  option text NULL, arguments_hash {(sql.IsEmbedded ? "BLOB" : "bytea")} NULL, tier text NOT NULL,
+                    decided_by text NOT NULL,
                   decided_at {(sql.IsEmbedded ? "INTEGER" : "timestamptz")} NOT NULL,
                   policy text NOT NULL, run_id {(sql.IsEmbedded ? "TEXT" : "uuid")} NULL, step_id text NULL)
                 """
@@ -49,9 +49,8 @@ public abstract partial class EffectContract
         await node.Units.ExecuteAsync(
             new Statement(
                 $"""
-                INSERT INTO {node.Units.Dialect.Table(
-                    "ballot_decision"
-                )} (ballot_id, tenant, outcome, option, arguments_hash, tier, decided_by, decided_at, policy, run_id, step_id)
+                INSERT INTO {node.Units.Dialect.Table("ballot_decision")} (ballot_id, tenant, outcome, option, arguments_hash, tier,
+                  decided_by, decided_at, policy, run_id, step_id)
                 VALUES (@ballot, @tenant, @outcome, @option, @hash, @tier, 'votes', {node.Units.Dialect.Now}, @policy, @run, @step)
                 """,
                 ("ballot", ballotId, ColumnKind.Uuid),

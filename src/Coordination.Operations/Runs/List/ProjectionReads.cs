@@ -15,13 +15,12 @@ internal sealed record ProjectionState(long Position, long Version, bool Filled,
 internal sealed record ChangedRun(Guid RunId, long Seq);
 
 /// <summary>Reads which runs have changed, and their current state, for the projection.</summary>
-internal sealed class ProjectionReads(IQueries link, bool postgres)
+internal sealed class ProjectionReads(IQueries link)
 {
     /// <summary>Limits one batch when the projection catches up.</summary>
     private const long MaxTransactions = 100_000;
 
-    public ProjectionReads(IQueries link)
-        : this(link, !link.Dialect.IsSqlite) { }
+    private readonly bool postgres = !link.Dialect.IsSqlite;
 
     public Task<ProjectionState?> StateAsync(CancellationToken cancellationToken) =>
         link.FindAsync(

@@ -5,7 +5,7 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Operations;
 
 /// <summary>Translates conditions into SQL over the list's table. Every value is a parameter.</summary>
-internal sealed class RunFilterSql(SqlDialect dialect, bool postgres, DateTimeOffset now)
+internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
 {
     /// <summary>The digits of an id in reverse order, as in <c>ix_monitor_run_backwards</c>.</summary>
     private static readonly Sql ReversedId = $"(reverse(replace(run_id::text, '-', '')) COLLATE \"C\")";
@@ -14,8 +14,7 @@ internal sealed class RunFilterSql(SqlDialect dialect, bool postgres, DateTimeOf
         $"'{HistoryEvents.StepRetry}', '{HistoryEvents.StepFailed}', '{HistoryEvents.CompensationRetry}', '{HistoryEvents.CompensationFailed}'"
     );
 
-    public RunFilterSql(SqlDialect dialect, DateTimeOffset now)
-        : this(dialect, !dialect.IsSqlite, now) { }
+    private readonly bool postgres = !dialect.IsSqlite;
 
     /// <summary>Whether a status is searched as a term, so that the index of terms serves the whole filter.</summary>
     public bool ByTerms { get; init; }
@@ -23,9 +22,6 @@ internal sealed class RunFilterSql(SqlDialect dialect, bool postgres, DateTimeOf
     /// <summary>Returns the conjunction of the conditions, which is true if there are none.</summary>
     public Sql All(IReadOnlyList<RunCondition> conditions) =>
         conditions.Count == 0 ? Sql.Raw(postgres ? "true" : "1 = 1") : Sql.Join(" AND ", conditions.Select(Of));
-
-    /// <summary>Returns the text of <see cref="All"/>, without its parameters.</summary>
-    public string Where(IReadOnlyList<RunCondition> conditions) => All(conditions).For(dialect).Text;
 
     private Sql Of(RunCondition condition)
     {
