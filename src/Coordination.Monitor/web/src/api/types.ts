@@ -1576,15 +1576,15 @@ export interface SchemaTexts {
 
 /** A sum over paid calls. */
 export interface Spend {
-  /** The known cost in millionths of a US dollar. It lacks the UnknownCalls. */
+  /** The known cost in millionths of a US dollar. It lacks what is unknown of the UnknownCalls. */
   microUsd: number
   /** Input and output tokens together. */
   tokens: number
   /** The number of calls. */
   calls: number
-  /** Calls whose cost is unknown, because their model has no price or their usage was not reported. */
+  /** Calls whose cost is unknown, wholly or in part, because a price is missing or their usage was not reported. */
   unknownCalls: number
-  /** Calls that count with the estimate that a budget was charged, because their usage is unknown. */
+  /** Calls whose cost is approximate, such as those without usage, which count with the estimate that a budget was charged. */
   estimatedCalls: number
   /** The known cost in US dollars; null if the cost of no call is known. */
   usd: number | null
