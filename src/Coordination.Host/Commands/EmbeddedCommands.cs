@@ -50,7 +50,8 @@ internal static class EmbeddedCommands
     /// The application's row locks and caches exist only in its process. Add a command only together with a test that runs it as a second process
     /// beside a running application.
     /// </summary>
-    public static IReadOnlyList<string> Writing { get; } = ["runs answer", "runs cancel", "effects resolve", "stop", "resume"];
+    public static IReadOnlyList<string> Writing { get; } =
+    ["runs answer", "runs cancel", "effects resolve", "ballots answer", "stop", "resume"];
 
     /// <exception cref="CommandFailure">The command does not work on a file; the message says why.</exception>
     public static void ThrowIfRefused(ParseResult arguments)

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,10 +11,14 @@ using Generic = Microsoft.Extensions.Hosting.Host;
 
 namespace Coordination.Host.Tests.Databases;
 
-/// <summary>A running application. Its agent <c>asker</c> asks a person, the effect of <c>mailer</c> ends in doubt, and that of <c>payer</c> succeeds.</summary>
+/// <summary>
+/// A running application. Its agent <c>asker</c> asks a person, the effect of <c>mailer</c> ends in doubt, and that of <c>payer</c> succeeds.
+/// The voters of the policy <c>refund</c> disagree.
+/// </summary>
 public abstract class Application : IAsyncLifetime
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly string[] Voters = ["refund-a", "refund-b", "fraud-desk"];
     private IHost? host;
 
     /// <summary>The value of <c>--database</c>.</summary>
@@ -47,6 +53,29 @@ public abstract class Application : IAsyncLifetime
         return run;
     }
 
+    /// <summary>Submits a run and waits until its ballot needs a person.</summary>
+    public async Task<(Guid Run, Guid Ballot)> DisputedAsync()
+    {
+        var decision = new DecisionPlan
+        {
+            Policy = "refund",
+            Question = "Refund at once?",
+            Allow = "refund",
+            Others = ["review"],
+            Flags = ["fraud"],
+        };
+        var run = await Runs.SubmitAsync(Plan.Named("refund").Step("one", "payer", new Answer(false), decision: decision));
+        var ballots = Services.GetRequiredService<BallotClient>();
+        IReadOnlyList<BallotInfo> waiting = [];
+        await Eventually.Until(
+            async () => (waiting = await ballots.ListAsync("people", run, cancellationToken: Cancel)).Count == 1,
+            Patience,
+            "the ballot",
+            Cancel
+        );
+        return (run, waiting[0].BallotId);
+    }
+
     public Task<RunInfo> EndAsync(Guid run) => Runs.WaitAsync(run, Patience, Cancel);
 
     public async Task<string> EffectKeyAsync(Guid run) => (await JsonAsync($"effects list --run {run}"))[0].GetProperty("key").GetString()!;
@@ -72,17 +101,39 @@ public abstract class Application : IAsyncLifetime
         builder.Services.AddCoordination(coordination =>
         {
             configure(coordination);
-            coordination.AddRuns();
+            coordination.AddRuns().AddConsensus(Policies);
         });
         builder.Services.AddRunClient().AddMonitorSchema();
         builder.Services.AddAgent<Asker>("asker").AddAgent<Mailer>("mailer").AddAgent<Payer>("payer");
+        foreach (var voter in Voters)
+            builder.Services.AddVoter<Voter>(voter);
         host = builder.Build();
         await Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);
         await host.StartAsync(Cancel);
-        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 3, Patience, "the agent types", Cancel);
+        await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 6, Patience, "the agent types", Cancel);
+    }
+
+    private static void Policies(ConsensusOptions consensus)
+    {
+        foreach (var name in Voters)
+            consensus.Voters.Add(
+                new VoterProfile
+                {
+                    Name = name,
+                    Family = name,
+                    ExpertDomains = name == "fraud-desk" ? ["fraud"] : [],
+                }
+            );
+        consensus.Policies.Add(new BallotPolicy { Name = "refund", Voters = [.. Voters] });
     }
 
     public sealed record Answer(bool Yes);
+
+    private sealed class Voter : IVoter
+    {
+        public Task<VoteAnswer> VoteAsync(VoteQuestion question, AgentContext context, CancellationToken cancellationToken) =>
+            Task.FromResult(VoteAnswer.For(context.AgentType == "fraud-desk" ? "review" : "refund", 0.9));
+    }
 
     private sealed class Asker : IAgent<Answer, Answer>
     {

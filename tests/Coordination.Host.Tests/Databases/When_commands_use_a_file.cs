@@ -48,6 +48,18 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
     }
 
     [Fact]
+    public async Task Another_process_answers_a_ballot()
+    {
+        var (run, ballot) = await application.DisputedAsync();
+        (await application.DoAsync($"runs show {run}")).Out.ShouldContain($"{ballot}");
+
+        await application.DoAsProcessAsync($"ballots answer {ballot} refund");
+
+        (await application.EndAsync(run)).Status.ShouldBe("completed");
+        (await application.DoAsync($"ballots show {ballot}")).Out.ShouldContain("decided: refund, by people");
+    }
+
+    [Fact]
     public async Task Another_process_cancels_a_run_and_settles_its_effect()
     {
         var run = await application.WaitingAsync("mailer");
