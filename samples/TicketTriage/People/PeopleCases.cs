@@ -6,17 +6,18 @@ using TicketTriage.Tickets;
 
 namespace TicketTriage.People;
 
-/// <summary>Work that ends up with a person, for the monitor to show: disputed refunds voters do not agree on, and a transfer of which nobody knows whether it happened.</summary>
+/// <summary>Work that ends up with a person, for the monitor to show: disputed refunds, a transfer whose outcome is unknown, and a question.</summary>
 public static class PeopleCases
 {
     private static readonly TimeSpan Patience = TimeSpan.FromDays(1);
 
-    public static IReadOnlyList<string> AgentTypes { get; } = [.. RefundBallot.AgentTypes, "transfer"];
+    public static IReadOnlyList<string> AgentTypes { get; } = [.. RefundBallot.AgentTypes, "transfer", "voucher"];
 
     public static void AddAgents(IServiceCollection services)
     {
         RefundBallot.AddAgents(services);
         services.AddAgent<TransferAgent>("transfer", agent => agent.StrictReplay = true);
+        services.AddAgent<VoucherAgent>("voucher", agent => agent.StrictReplay = true);
     }
 
     /// <summary>Submits them; the same ones again join those that are there.</summary>
@@ -34,6 +35,7 @@ public static class PeopleCases
 
         var of = tickets is [var first, ..] ? first.Id : "none";
         await runs.SubmitAsync(TransferPlan, Named($"{of}/transfer", "LOST-4711 of Paper & Sons"), stop);
+        await runs.SubmitAsync(VoucherPlan, Named($"{of}/voucher", "a late delivery"), stop);
     }
 
     private static RunPlan TransferPlan { get; } =
@@ -41,6 +43,9 @@ public static class PeopleCases
             .Step("transfer", "transfer", new TransferOrder("Paper & Sons", "LOST-4711", 129_900))
             .Within(Patience)
             .Build();
+
+    private static RunPlan VoucherPlan { get; } =
+        Plan.Named("goodwill").Step("voucher", "voucher", new Voucher("LATE-0815", 1_500)).Within(Patience).Build();
 
     private static SubmitOptions Named(string id, string about) =>
         new()

@@ -80,6 +80,12 @@ public static class Composition
             }
         });
         services.AddRunClient();
+        if (options.Database is null)
+        {
+            // The command `coordination` needs these tables in the file.
+            services.AddMonitorSchema();
+        }
+
         if (options is { HostsRuns: true, HostsAgents: false })
         {
             // Makes the tables of workers in other processes too.
