@@ -132,7 +132,11 @@ public sealed partial class The_page_about_metrics
     private static string Read(string path, [CallerFilePath] string here = "") =>
         File.ReadAllText(Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", path)));
 
-    [GeneratedRegex(@"^\| `coordination\.[a-z._]+` \| [a-z -]+ \| [a-z]+ \|", RegexOptions.Multiline, matchTimeoutMilliseconds: 1_000)]
+    [GeneratedRegex(
+        @"^\| `(?:coordination|gen_ai)\.[a-z._]+` \| [a-z -]+ \| [a-z]+ \|",
+        RegexOptions.Multiline,
+        matchTimeoutMilliseconds: 1_000
+    )]
     private static partial Regex InstrumentRow();
 
     [GeneratedRegex(

@@ -40,8 +40,7 @@ internal sealed class SqliteBudgetStore(IUnitOfWorkFactory units) : BudgetStore(
         var (ids, command) = (await CoveringAsync(claim, cancellationToken), claim.Command);
         await using var work = Units.Create(alone: true);
         var (now, budgets) = await table.LockAsync(work, ids, cancellationToken);
-        Sql held = $"SELECT 1 FROM step_claim WHERE id = {claim.Id} AND epoch = {claim.Epoch} AND state = 'open'";
-        if (await work.QueryAsync(held, _ => 1, cancellationToken) is [])
+        if (await work.QueryAsync(Attempts.IsOwned(claim), _ => 1, cancellationToken) is [])
         {
             throw new GuardFailedException(JournalStore.Fenced);
         }

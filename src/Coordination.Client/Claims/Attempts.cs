@@ -132,6 +132,10 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
 
     private static string Short(string text) => text.Length <= 500 ? text : text[..500];
 
+    /// <summary>Builds a query that returns a row while the claim is open and no other worker has taken it over.</summary>
+    public static Sql IsOwned(StepClaim claim) =>
+        $"SELECT 1 FROM coordination.step_claim WHERE id = {claim.Id} AND epoch = {claim.Epoch} AND state = 'open'";
+
     /// <summary>Returns an SQL condition that is true while a worker owns the attempt and epoch in the columns of the given table.</summary>
     public static string IsRunning(SqlDialect sql, string of) =>
         $"""

@@ -144,7 +144,7 @@ internal static class EffectsCommand
                     },
                     _ =>
                         invocation.Output.Line(
-                            $"{effect.Tool} ({effect.Scope}): {said}. "
+                            (string.IsNullOrEmpty(effect.Scope) ? $"{effect.Tool}: {said}. " : $"{effect.Tool} ({effect.Scope}): {said}. ")
                                 + (
                                     !isOver ? $"Step {effect.StepId} continues."
                                     : said == "compensate" ? "Compensation of its run was requested."

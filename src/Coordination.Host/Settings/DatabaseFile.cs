@@ -11,9 +11,13 @@ internal static class DatabaseFile
         if (string.IsNullOrWhiteSpace(setting) || setting.Contains('\0', StringComparison.Ordinal))
             return null;
         if (Array.Find(Prefixes, prefix => setting.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)) is { } given)
-            return setting[given.Length..].Split(';')[0].Trim() is { Length: > 0 } path ? Path.GetFullPath(path) : null;
+            return FirstValue(setting[given.Length..].Trim()) is { Length: > 0 } path ? Path.GetFullPath(path) : null;
         return Path.Exists(setting) || LooksLikePath(setting) ? Path.GetFullPath(setting) : null;
     }
+
+    /// <summary>Returns a connection string's value up to the next setting. A quoted value may contain semicolons.</summary>
+    private static string FirstValue(string text) =>
+        text is ['"' or '\'', ..] && text.IndexOf(text[0], 1) is > 0 and var end ? text[1..end] : text.Split(';')[0].Trim();
 
     private static bool LooksLikePath(string text) =>
         text.AsSpan().IndexOfAny('=', '@') < 0

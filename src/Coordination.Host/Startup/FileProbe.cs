@@ -9,6 +9,8 @@ namespace Coordination.Host.Startup;
 /// <summary>Checks that a SQLite file has the tables that commands need, without changing it.</summary>
 internal static class FileProbe
 {
+    private const int ReadOnly = 8;
+    private const int CannotOpen = 14;
     private const int NotADatabase = 26;
 
     /// <exception cref="CommandFailure">The file cannot be used; the message names the cause.</exception>
@@ -24,6 +26,8 @@ internal static class FileProbe
         }
         try
         {
+            if (await IsReadOnlyAsync(file, cancellationToken))
+                throw NotWritable(file);
             if (await services.GetRequiredService<SchemaMigrator>().PendingAsync(cancellationToken) is { Count: > 0 } pending)
                 throw await ExplainAsync(file, pending, services.GetRequiredService<StoreDatabase>(), cancellationToken);
         }
@@ -31,7 +35,31 @@ internal static class FileProbe
         {
             throw new CommandFailure(ExitCode.Usage, $"{file} is not a SQLite database.", inner: error);
         }
+        catch (SqliteException error) when (error.SqliteErrorCode is ReadOnly or CannotOpen)
+        {
+            throw NotWritable(file);
+        }
     }
+
+    /// <summary>Asks before the first read, which would create journal files that belong to this user and lock the application out.</summary>
+    private static async Task<bool> IsReadOnlyAsync(string file, CancellationToken cancellationToken)
+    {
+        var address = new SqliteConnectionStringBuilder
+        {
+            DataSource = file,
+            Mode = SqliteOpenMode.ReadWrite,
+            Pooling = false,
+        };
+        await using var connection = new SqliteConnection(address.ConnectionString);
+        await connection.OpenAsync(cancellationToken);
+        return SQLitePCL.raw.sqlite3_db_readonly(connection.Handle, "main") == 1;
+    }
+
+    private static CommandFailure NotWritable(string file) =>
+        new(
+            ExitCode.Usage,
+            $"This user may not write {file} or its folder, which SQLite needs even to read. Run the command as the application's user."
+        );
 
     private static async Task<CommandFailure> ExplainAsync(
         string file,

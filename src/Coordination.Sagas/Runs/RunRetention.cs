@@ -108,9 +108,9 @@ internal sealed partial class RunRetention(
         var ended = await work.QueryAsync(
             new Statement(
                 // Keep the children of an unfinished run, because a resumed step reads their results again.
-                $"SELECT run_id FROM {sql.Table("run")} r WHERE accepted_at < {Before} AND ended_at < {Before} AND NOT EXISTS (SELECT 1 FROM {sql.Table(
-                    "run"
-                )} p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL) ORDER BY accepted_at LIMIT @limit "
+                $"SELECT run_id FROM {sql.Table("run")} r WHERE accepted_at < {Before} AND ended_at < {Before} "
+                    + $"AND NOT EXISTS (SELECT 1 FROM {sql.Table("run")} p WHERE p.run_id = r.parent_run_id AND p.ended_at IS NULL) "
+                    + "ORDER BY accepted_at LIMIT @limit "
                     + sql.ForUpdateSkipLocked,
                 Keep,
                 Limit

@@ -109,10 +109,11 @@ internal sealed class OutboxClaim
             """;
 
     // Clearing last_error marks the row as no longer postponed, so that no other process claims it during the lease.
-    private static string Take(SqlDialect sql, string outbox) =>
-        $"UPDATE {outbox} SET due_at = (SELECT {sql.NowPlus(
-            $"CASE WHEN token IS NULL OR @lease < {TimerMilliseconds} THEN @lease ELSE {TimerMilliseconds} END"
-        )}), handed_over_at = NULL, last_error = NULL";
+    private static string Take(SqlDialect sql, string outbox)
+    {
+        var dueAt = sql.NowPlus($"CASE WHEN token IS NULL OR @lease < {TimerMilliseconds} THEN @lease ELSE {TimerMilliseconds} END");
+        return $"UPDATE {outbox} SET due_at = (SELECT {dueAt}), handed_over_at = NULL, last_error = NULL";
+    }
 
     /// <summary>
     /// Briefly postpones blocked rows when the scan window is full of due rows. Otherwise one long group with a stuck head would hide all rows after it.

@@ -160,6 +160,10 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
         Path.Exists(folder).ShouldBeFalse();
     }
 
+    [Fact]
+    public Task A_quoted_path_may_contain_a_semicolon() =>
+        RefusedAsync($"Data Source=\"{application.PathOf("a;b.db")}\";Pooling=false", ExitCode.Usage, "a;b.db does not exist");
+
     [Theory]
     [InlineData("", "is not a Coordination database")]
     [InlineData("These are notes, long enough to fill a header.", "is not a SQLite database")]

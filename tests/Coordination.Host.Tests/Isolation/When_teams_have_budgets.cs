@@ -187,13 +187,14 @@ public sealed class When_teams_have_budgets(Intruders intruders, PayingTeams tea
         requests.Count(request => request.Contains("budget_coverage", StringComparison.Ordinal)).ShouldBeLessThanOrEqualTo(maxRefreshes);
 
         // Another team submits, so that its polls for the run's end do not pass the counter.
-        async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase) =>
-            OutputOf(
-                await CompletedAsync(
-                    intruders.Street.Shop,
-                    await intruders.Street.Shop.SubmitAsync(PlanOf(agentType, purchase), null, Cancel)
-                )
-            ).RoundTrips;
+        async Task<IReadOnlyList<int>> RoundTripsAsync(string agentType, Purchase purchase)
+        {
+            var run = await intruders.Street.Shop.SubmitAsync(PlanOf(agentType, purchase), null, Cancel);
+            var ended = await CompletedAsync(intruders.Street.Shop, run);
+            // Other tests compare the budget's amounts, so this one leaves no call unsettled.
+            await teams.SettledAsync(run);
+            return OutputOf(ended).RoundTrips;
+        }
     }
 
     private static async Task<RunInfo> CompletedAsync(RunClient client, Guid run)
