@@ -28,8 +28,9 @@ internal sealed class ReleasedJournal(StoredDatabase database, DbConnection conn
                 $"""
                 INSERT INTO {journal} (run_id, seq, kind, step_id, compensating, attempt, epoch, worker, at, definition, tool, class, effect_key, hash,
                   status, model, input_tokens, output_tokens, cost_micro_usd)
-                SELECT run_id, seq + 1, '{kind}', step_id, compensating, attempt, epoch, worker,
-                  (SELECT max(created_at) FROM {database.Table("step_claim")}),
+                SELECT run_id, seq + 1, '{kind}', step_id, compensating, attempt, epoch, worker, (SELECT max(created_at) FROM {database.Table(
+                    "step_claim"
+                )}),
                   definition, 'model@1', 'pure', '{key}', hash, {outcome}
                 FROM {journal} WHERE lower(CAST(run_id AS text)) = '{run}' ORDER BY seq DESC LIMIT 1
                 """
