@@ -85,6 +85,7 @@ internal sealed class RunAccounts(World world)
             $"""
             SELECT c.run_id FROM run c JOIN run p ON p.run_id = c.parent_run_id, json_each(c.steps) s
             WHERE c.status = 'Completed' AND p.status IN ('Failed', 'Cancelled', 'Expired') AND s.value ->> 'status' = 'done' AND NOT EXISTS ({CalledPivots})
+              AND NOT EXISTS ({ReportedAsLeft})
             """,
             "run undone, and not the run that it had called"
         );
@@ -101,6 +102,11 @@ internal sealed class RunAccounts(World world)
             AuditSteps(run, status, steps);
         }
     }
+
+    /// <summary>The time for compensation has run out, for example in a wait for a lock, and the parent has reported the step to its operator.</summary>
+    private const string ReportedAsLeft = """
+        SELECT 1 FROM run_history h WHERE h.run_id = p.run_id AND h.type = 'undo-ended' AND instr(h.data ->> 'left', c.parent_step_id) > 0
+        """;
 
     private const string CalledPivots = """
         SELECT 1 FROM run o, json_each(o.steps) e WHERE o.parent_run_id = p.run_id AND e.value ->> 'status' = 'done' AND o.plan LIKE '%"pivot":true%'
@@ -126,12 +132,25 @@ internal sealed class RunAccounts(World world)
             {
                 world.Checks.Violated("I-3", $"step {undone[i].Id} is compensated without the effect");
             }
-            else if (i > 0 && effects.TryGetValue((run, undone[i - 1].Id, "undo"), out var later) && effect.FirstMs < later.FirstMs)
+            else if (
+                i > 0
+                && effects.TryGetValue((run, undone[i - 1].Id, "undo"), out var later)
+                && effect.FirstMs < later.FirstMs
+                && !WasDeferred(run, undone[i - 1].Id)
+            )
             {
                 world.Checks.Violated("I-16", $"step {undone[i].Id} was undone before step {undone[i - 1].Id}, which was done after it");
             }
         }
     }
+
+    /// <summary>A compensation that has failed three times is retried in the background, and the others proceed.</summary>
+    private bool WasDeferred(Guid run, string step) =>
+        world.Ground.Count(
+            "SELECT count(*) FROM run_history WHERE run_id = @run AND step_id = @step AND type = 'compensation-retry'",
+            ("run", run.ToString().ToUpperInvariant()),
+            ("step", step)
+        ) >= 3;
 
     private bool IsCompensatedWithParent(Guid run) =>
         world.Ground.Read(
