@@ -1,5 +1,3 @@
-using Coordination.Persistence;
-
 namespace Coordination.Operations;
 
 /// <summary>Reads the backends for the monitor. A database that lacks their tables has none.</summary>
@@ -21,15 +19,8 @@ internal sealed class BackendReads
     public Task<IReadOnlyList<BackendView>> ActiveAsync(CancellationToken cancellationToken) =>
         ReadAsync(BackendAdmin.Active, cancellationToken);
 
-    private async Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken)
-    {
-        var hasTables = Sql.Of(dialect =>
-            dialect.IsSqlite
-                ? "SELECT 1 FROM sqlite_master WHERE name = 'backend_state'"
-                : "SELECT 1 WHERE to_regclass('coordination.backend_state') IS NOT NULL"
-        );
-        return await reads.QueryAsync(hasTables, _ => 1, cancellationToken) is []
+    private async Task<IReadOnlyList<BackendView>> ReadAsync(TimeSpan usedWithin, CancellationToken cancellationToken) =>
+        await reads.QueryAsync(reads.Dialect.TableExists("backend_state"), _ => 1, cancellationToken) is []
             ? []
             : await reads.QueryAsync(admin.Listing(usedWithin), row => BackendView.Of(admin.Read(row)), cancellationToken);
-    }
 }
