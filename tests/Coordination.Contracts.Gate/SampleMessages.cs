@@ -267,6 +267,7 @@ public static class SampleMessages
                 Name = "ticket-triage",
                 Steps = [classify, refund],
                 DeadlineMs = 3_600_000,
+                InheritDeadline = true,
                 Calls = new CallLimits { Depth = 5, Runs = 200 },
                 Budget = new RunBudget
                 {

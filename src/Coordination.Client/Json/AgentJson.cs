@@ -30,6 +30,9 @@ internal static class AgentJson
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { MemberAccess.MakeSettable } },
     };
 
+    /// <summary>For another agent's output, to which its team may add members.</summary>
+    public static readonly JsonSerializerOptions Tolerant = new(Reading) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
+
     /// <summary>Reads a value whole. If the type of a read-only member or a field cannot be read, those members stay unset.</summary>
     /// <param name="json">The value.</param>
     /// <param name="options"><see cref="Reading"/>, or a variant of it.</param>

@@ -44,6 +44,10 @@ internal static class JsonPointer
                 raw => raw.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)
             );
 
+    /// <summary>Returns the pointer to a member or an item of the value at <paramref name="pointer"/>.</summary>
+    public static string Append(string pointer, string token) =>
+        pointer + "/" + token.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal);
+
     private static int? Index(string token) =>
         token.Length is > 0 and <= 9 && token.All(char.IsAsciiDigit) && (token[0] != '0' || token.Length == 1)
             ? int.Parse(token, CultureInfo.InvariantCulture)

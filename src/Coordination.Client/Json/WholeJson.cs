@@ -9,6 +9,10 @@ internal static class WholeJson
     /// <summary>Returns the value with its public fields, which include the items of tuples.</summary>
     public static JsonElement Of<T>(T value) => Of(value, typeof(T), identifies: false, []);
 
+    /// <summary>The same for a value of the given declared type. <paramref name="options"/> may leave members out.</summary>
+    public static JsonElement Of(object? value, Type type, JsonSerializerOptions? options = null) =>
+        Of(value, type, identifies: false, [], options);
+
     public static byte[] BytesOf<T>(T value)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);
@@ -20,9 +24,9 @@ internal static class WholeJson
     /// <summary>Returns the value with everything that tells it from another. It is for arguments, which are never read back.</summary>
     public static JsonElement Identifying(object? value) => Of(value, typeof(object), identifies: true, []);
 
-    private static JsonElement Of(object? value, Type type, bool identifies, object?[] enclosing)
+    private static JsonElement Of(object? value, Type type, bool identifies, object?[] enclosing, JsonSerializerOptions? options = null)
     {
-        var json = JsonSerializer.SerializeToElement(value, type, AgentJson.Options);
+        var json = JsonSerializer.SerializeToElement(value, type, options ?? AgentJson.Options);
         if (OmittedMembers.Of(value, type, identifies) is not { Count: > 0 } omitted)
         {
             return json;

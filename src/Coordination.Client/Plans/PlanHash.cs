@@ -14,6 +14,8 @@ public static class PlanHash
     /// <summary>SHA-256 over the plan's JSON with members in ordinal order and absent ones left out, as lower-case hexadecimal.</summary>
     public static string Of(RunPlan plan)
     {
+        // Hosts of earlier releases drop this member, and must still compute the hash that the submitter does.
+        plan = plan.InheritDeadline is null ? plan : plan with { InheritDeadline = null };
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream))
             Write(writer, JsonSerializer.SerializeToNode(plan, ContractJson.Options));

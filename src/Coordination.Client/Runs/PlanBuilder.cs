@@ -11,7 +11,7 @@ public static class Plan
 }
 
 /// <summary>Builds a <see cref="RunPlan"/> step by step. The plan is validated when it is submitted.</summary>
-public sealed class PlanBuilder
+public sealed partial class PlanBuilder
 {
     private readonly string name;
     private readonly List<PlanStep> steps = [];
@@ -206,6 +206,7 @@ public sealed class PlanBuilder
             Name = name,
             Steps = [.. steps],
             DeadlineMs = Milliseconds(deadline),
+            InheritDeadline = hasTypedSteps && deadline is null ? true : null,
             Calls = calls,
             Budget = budget,
             Locks = runLocks,

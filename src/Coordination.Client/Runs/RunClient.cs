@@ -35,7 +35,7 @@ public sealed partial class RunClient
 
     /// <summary>
     /// Stores the submission, which is sent to the run service after the commit. If this process has no bus, the host takes it from the outbox. Use
-    /// <see cref="WaitAsync"/> or <see cref="GetAsync"/> to learn whether the plan was accepted.
+    /// <see cref="WaitAsync(Guid, TimeSpan, CancellationToken)"/> or <see cref="GetAsync"/> to learn whether the plan was accepted.
     /// </summary>
     /// <remarks>The submission commits by itself, also inside a <c>TransactionScope</c>. <c>SubmitInTransactionAsync</c> makes it part of your transaction.</remarks>
     /// <returns>The run's id.</returns>
@@ -73,7 +73,7 @@ public sealed partial class RunClient
     /// </summary>
     /// <param name="transaction">An open transaction of Npgsql or Microsoft.Data.Sqlite.</param>
     /// <param name="plan">What to run.</param>
-    /// <param name="options">As for <see cref="SubmitAsync"/>.</param>
+    /// <param name="options">As for <see cref="SubmitAsync(RunPlan, SubmitOptions, CancellationToken)"/>.</param>
     /// <param name="cancellationToken">Is checked between statements. Interrupting one could break the application's connection.</param>
     /// <returns>The run's id. Wait for the run, or cancel it, only after the commit.</returns>
     /// <exception cref="ArgumentException">The plan cannot run, or its inputs have more than 8 MB together.</exception>
@@ -184,7 +184,7 @@ public sealed partial class RunClient
 
     /// <summary>
     /// Starts a new run with the plan of an ended run. It executes <paramref name="fromStep"/>, the steps that did not complete or were compensated, and all that depend
-    /// on these. The other steps keep their outputs, and are neither executed nor compensated. Use <see cref="WaitAsync"/> to learn whether the host accepted it.
+    /// on these. The other steps keep their outputs, and are neither executed nor compensated. Use <see cref="WaitAsync(Guid, TimeSpan, CancellationToken)"/> to learn whether the host accepted it.
     /// </summary>
     /// <returns>The new run's id. The same run, step and outputs always give the same id, so repeating the call starts no second run.</returns>
     /// <exception cref="ArgumentException">The run does not exist or belongs to another team, or the step id or an output is invalid.</exception>

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Coordination.Workers;
 
-/// <summary>A child run did not complete. If the agent does not catch this exception, its step fails for the same reason.</summary>
+/// <summary>An awaited run did not complete. If an agent does not catch this exception, its step fails for the same reason.</summary>
 [SuppressMessage("Naming", "CA1710", Justification = "Reads as what it is in an agent, like PermanentFailure.")]
 public sealed class RunFailure : Exception
 {
@@ -15,7 +15,10 @@ public sealed class RunFailure : Exception
         Run = run;
     }
 
-    /// <summary>The name that the step gave the child run.</summary>
+    internal RunFailure(RunInfo run)
+        : this("", run) { }
+
+    /// <summary>The name that the step gave the child run; empty for a run that a <see cref="RunClient"/> has awaited.</summary>
     public string Call { get; }
 
     /// <summary>The child run's final state. For a <c>partial</c> run it includes the outputs.</summary>
@@ -25,7 +28,8 @@ public sealed class RunFailure : Exception
     {
         ArgumentNullException.ThrowIfNull(run);
         var where = run.FailedStep is { } step ? $" at step '{step}'" : "";
-        return $"Run '{call}' ({run.RunId}) is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}";
+        var name = call is "" ? run.RunId.ToString() : $"'{call}' ({run.RunId})";
+        return $"Run {name} is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}";
     }
 
     // A rejected run has problems instead of a detail.

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Coordination.Workers;
 
 /// <summary>A run as the database shows it.</summary>
-public sealed record RunInfo
+public sealed partial record RunInfo
 {
     public required Guid RunId { get; init; }
 

@@ -89,7 +89,7 @@ public sealed class ScheduleClient
     }
 
     /// <summary>Submits an extra run, also while the schedule is paused. The next occurrence does not move.</summary>
-    /// <returns>The run's id, for <see cref="RunClient.WaitAsync"/>.</returns>
+    /// <returns>The run's id, for <see cref="RunClient.WaitAsync(Guid, TimeSpan, CancellationToken)"/>.</returns>
     /// <exception cref="ArgumentException">There is no such schedule, or this machine lacks its zone.</exception>
     /// <exception cref="InvalidOperationException">The schedule skips overlaps, and an earlier run has not ended.</exception>
     public async Task<Guid> RunNowAsync(string name, string? tenant = null, CancellationToken cancellationToken = default)

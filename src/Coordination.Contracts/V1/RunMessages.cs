@@ -4,7 +4,7 @@ namespace Coordination.Contracts.V1;
 
 /// <summary>Asks for a run. Submitting the same <see cref="RunId"/> and plan again joins the existing run.</summary>
 /// <remarks>A submission with locks, shared records or a start time is sent as <c>run.submit.v2</c>, so that a host that would ignore them cannot read it.</remarks>
-[Contract("run.submit", 1, 6)]
+[Contract("run.submit", 1, 7)]
 public sealed record SubmitRun : IRunMessage
 {
     public required Guid RunId { get; init; }

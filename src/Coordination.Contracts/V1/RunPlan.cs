@@ -15,6 +15,12 @@ public sealed record RunPlan
     public long? DeadlineMs { get; init; }
 
     /// <summary>
+    /// Gives a child run that its parent awaits the parent's deadline instead of the host's default. It has no effect on other runs, or if
+    /// <see cref="DeadlineMs"/> is set. Since 1.7.
+    /// </summary>
+    public bool? InheritDeadline { get; init; }
+
+    /// <summary>
     /// How far the run's steps may call runs, and these others, before a person is asked. Counts where the host allows less, up to its ceiling, and only in the
     /// plan of a tree's first run that no step has submitted. Since 1.3.
     /// </summary>

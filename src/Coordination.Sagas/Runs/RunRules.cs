@@ -31,7 +31,7 @@ public static class RunRules
     {
         var plan = SeveralAgents.Expand(InputSources.AsDependencies(submission.Plan));
         var deadline = plan.DeadlineMs is { } ms ? TimeSpan.FromMilliseconds(ms) : context.Limits.DefaultDeadline;
-        if (context.Latest - context.Now is { } left && left < deadline)
+        if (context.Latest - context.Now is { } left && (left < deadline || plan is { InheritDeadline: true, DeadlineMs: null }))
             deadline = left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
         var startAt = StartTime.Of(submission, context.Now);
         var turn = new RunTurn(

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
@@ -6,7 +7,7 @@ namespace Coordination.Workers;
 // Child runs.
 public abstract partial class AgentContext
 {
-#pragma warning disable RS0026 // The two overloads differ in their second parameter, which is required.
+#pragma warning disable RS0026 // The overloads differ in their second parameter, which is required.
     /// <summary>
     /// Starts a child run and waits durably for it to end. The step is suspended: it releases its slot, uses up no attempt, and restarts from its
     /// first line when the child run ends. This call then returns at once. Child runs that are awaited together run in parallel.
@@ -58,6 +59,44 @@ public abstract partial class AgentContext
                 cancellationToken
             )
         );
+
+    /// <summary>
+    /// Calls an agent by its contract, as a child run that inherits this run's deadline, and returns its output. It waits as
+    /// <see cref="CallAsync(string, RunPlan, CancellationToken)"/> does. If the child's result is degraded, so is this step's.
+    /// </summary>
+    /// <param name="name">Names the child run within the step: 1 to 100 characters without spaces.</param>
+    /// <param name="agent">The agent's contract.</param>
+    /// <param name="input">The agent's input.</param>
+    /// <param name="cancellationToken">Stops waiting; the child run goes on.</param>
+    /// <exception cref="RunFailure">The child run did not complete.</exception>
+    /// <exception cref="PermanentFailure">Its output does not fit <typeparamref name="TOutput"/>.</exception>
+    public Task<TOutput> CallAsync<TInput, TOutput>(
+        string name,
+        AgentContract<TInput, TOutput> agent,
+        TInput input,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var plan = PlanBuilder.Of(agent, input).Build();
+        // Version 1 has the identity of a call by name, so that waiting steps survive the conversion of such a call.
+        var contract = agent.Name == $"{agent.AgentType}.v1" ? null : agent.Name;
+        var identity = new
+        {
+            agentType = agent.AgentType,
+            input,
+            contract,
+        };
+        return TypedOutputAsync<TOutput>(name, CallChildAsync(name, plan, identity, cancellationToken));
+    }
+
+    private static async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)
+    {
+        var run = await child;
+        // The contract's output type may be nullable.
+        return default(T) is null && run.Outputs.Values.SingleOrDefault().ValueKind == JsonValueKind.Null
+            ? default!
+            : await OutputAsync<T>(name, child);
+    }
 
     private async Task<RunInfo> AwaitChildAsync(PendingCall call, RunPlan plan)
     {

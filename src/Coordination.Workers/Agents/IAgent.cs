@@ -1,7 +1,7 @@
 namespace Coordination.Workers;
 
 /// <summary>
-/// Executes the steps of one agent type. Register it with <c>services.AddAgent&lt;TAgent&gt;("type")</c>. The worker creates a new instance, in its
+/// Executes the steps of one agent type. Register it with <c>services.AddAgent&lt;TAgent&gt;(contract)</c>. The worker creates a new instance, in its
 /// own dependency injection scope, for every attempt.
 /// </summary>
 /// <typeparam name="TInput">Read from the step's JSON input by strict rules: unknown, missing and null members are refused.</typeparam>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
@@ -9,12 +8,7 @@ internal sealed record ReadRules(JsonSerializerOptions Json, bool ValidatesGraph
 {
     public static readonly ReadRules Strict = new(AgentJson.Reading, ValidatesGraph: false);
     public static readonly ReadRules WholeGraph = new(AgentJson.Reading, ValidatesGraph: true);
-
-    /// <summary>For another agent's output, to which its team may add members.</summary>
-    public static readonly ReadRules Tolerant = new(
-        new(AgentJson.Reading) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip },
-        ValidatesGraph: false
-    );
+    public static readonly ReadRules Tolerant = new(AgentJson.Tolerant, ValidatesGraph: false);
 
     /// <summary>For a model's answer that an earlier release has judged: a replay must come to the same verdict.</summary>
     public static readonly ReadRules Legacy = new(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Microsoft.Extensions.DependencyInjection;
@@ -46,6 +47,37 @@ internal abstract class AgentAdapter
         var types = shapes[0].GetGenericArguments();
         return (AgentAdapter)Activator.CreateInstance(typeof(AgentAdapter<,,>).MakeGenericType(agent, types[0], types[1]))!;
     }
+
+    /// <summary>The adapter for a class that serves the contract.</summary>
+    /// <exception cref="ArgumentException">The class has other types than the contract, or no plan can carry the input.</exception>
+    public static AgentAdapter For(Type agent, AgentContract contract)
+    {
+        var wanted = typeof(IAgent<,>).MakeGenericType(contract.InputType, contract.OutputType);
+        if (ShapesOf(agent) is var shapes && !shapes.Contains(wanted))
+        {
+            var actual = shapes.Count == 0 ? "no IAgent" : NameOf(shapes[0]);
+            throw new ArgumentException(
+                $"{agent.Name} cannot serve the contract {contract.Name}: it implements {actual}, and the contract needs {NameOf(wanted)}.",
+                nameof(contract)
+            );
+        }
+
+        var input = AgentJson.Options.GetTypeInfo(contract.InputType);
+        if (input.Kind == JsonTypeInfoKind.Enumerable || Type.GetTypeCode(input.Type) != TypeCode.Object || input.Type == typeof(Guid))
+        {
+            throw new ArgumentException(
+                $"The input of the contract {contract.Name} is {NameOf(input.Type)}, but a step's input must be a JSON object. Wrap it in a record.",
+                nameof(contract)
+            );
+        }
+
+        return For(agent);
+    }
+
+    private static string NameOf(Type type) =>
+        type.IsGenericType
+            ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
+            : type.FullName ?? type.Name;
 
     private static List<Type> ShapesOf(Type type) =>
         [.. type.GetInterfaces().Where(i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IAgent<,>))];

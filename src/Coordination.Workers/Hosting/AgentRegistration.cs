@@ -147,7 +147,7 @@ internal sealed partial class AgentRegistration : IClaimTaker
         )
         {
             throw new ArgumentException(
-                $"{Contract} and {agent.Contract} share the queue and the slots of agent type '{Type}'. Give both the same Concurrency, PrefetchCount and Inline.",
+                $"{Contract} and {agent.Contract} share the queue and the slots of agent type '{Type}'. Give both the same Concurrency (now {Options.Concurrency} and {agent.Options.Concurrency}), PrefetchCount and Inline.",
                 nameof(agent)
             );
         }

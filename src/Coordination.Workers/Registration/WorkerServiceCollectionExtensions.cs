@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -8,8 +10,47 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds agents and the run client to a program.</summary>
 public static class WorkerServiceCollectionExtensions
 {
+#pragma warning disable RS0026 // The overloads differ in their second parameter, which is required.
     /// <summary>
-    /// Registers an agent, so that this process executes the steps of its agent type. <typeparamref name="TAgent"/> implements <see cref="IAgent{TInput,TOutput}"/>, or
+    /// Registers an agent by its contract, so that this process executes the steps of that contract. The agent gets strict replay and 64 slots by default.
+    /// Several versions of one agent type may be registered. May be called before or after <c>AddCoordination</c>.
+    /// </summary>
+    /// <typeparam name="TAgent">Implements <see cref="IAgent{TInput,TOutput}"/> or <see cref="ICompensatingAgent{TInput,TOutput}"/> with the contract's types.</typeparam>
+    /// <param name="services">The program's services.</param>
+    /// <param name="contract">The contract that the class serves.</param>
+    /// <param name="configure">Changes the defaults.</param>
+    /// <exception cref="ArgumentException">The class does not fit the contract, an option is not valid, or the contract was added before.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static IServiceCollection AddAgent<TAgent>(
+        this IServiceCollection services,
+        AgentContract contract,
+        Action<AgentOptions>? configure = null
+    )
+        where TAgent : class
+    {
+        ArgumentNullException.ThrowIfNull(contract);
+        var options = new AgentOptions
+        {
+            IsTyped = true,
+            Contract = contract.Name,
+            StrictReplay = true,
+        };
+        configure?.Invoke(options);
+        if (options.Contract != contract.Name)
+        {
+            throw new ArgumentException(
+                $"{typeof(TAgent).Name} is registered by the contract {contract.Name}, so its options cannot name another one.",
+                nameof(configure)
+            );
+        }
+
+        return services.Add<TAgent>(
+            new AgentRegistration(contract.AgentType, options, typeof(TAgent), AgentAdapter.For(typeof(TAgent), contract))
+        );
+    }
+
+    /// <summary>
+    /// Registers an agent by name, so that this process executes the steps of its agent type. <typeparamref name="TAgent"/> implements <see cref="IAgent{TInput,TOutput}"/>, or
     /// <see cref="ICompensatingAgent{TInput,TOutput}"/> if it can compensate. May be called before or after <c>AddCoordination</c>.
     /// </summary>
     /// <param name="services">The program's services.</param>
@@ -27,10 +68,11 @@ public static class WorkerServiceCollectionExtensions
         configure?.Invoke(options);
         return services.Add<TAgent>(new AgentRegistration(agentType, options, typeof(TAgent)));
     }
+#pragma warning restore RS0026
 
     /// <summary>
     /// Lets this process vote in ballots whose electorate names <paramref name="voter"/>, with a class that does nothing else. An agent that implements
-    /// <see cref="IVoter"/> is added with <see cref="AddAgent{TAgent}"/> and votes under its agent type. May be called before or after <c>AddCoordination</c>.
+    /// <see cref="IVoter"/> is added with <c>AddAgent</c> and votes under its agent type. May be called before or after <c>AddCoordination</c>.
     /// </summary>
     /// <param name="services">The program's services.</param>
     /// <param name="voter">1 to 64 of <c>a-z 0-9 -</c>, different from every agent type; names the queue <c>agent-&lt;voter&gt;</c>.</param>

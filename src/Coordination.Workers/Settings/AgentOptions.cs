@@ -5,8 +5,20 @@ namespace Coordination.Workers;
 /// <summary>How this process runs one agent type.</summary>
 public sealed class AgentOptions
 {
-    /// <summary>The number of slots: how many attempts of this type this process executes concurrently. 1 to 1,000.</summary>
-    public int Concurrency { get; set; } = 8;
+    private int? concurrency;
+
+    /// <summary>
+    /// The number of slots: how many attempts of this type this process executes concurrently, 1 to 1,000. The default is 64 for an agent that is registered by
+    /// a contract, and 8 for one that is registered by name or is <see cref="Inline"/>.
+    /// </summary>
+    public int Concurrency
+    {
+        get => concurrency ?? (IsTyped && !Inline ? 64 : 8);
+        set => concurrency = value;
+    }
+
+    /// <summary>Whether the agent is registered by an <see cref="Contracts.AgentContract"/>.</summary>
+    internal bool IsTyped { get; init; }
 
     /// <summary>
     /// Runs the agent inside the message's transaction, without a claim or a lease. Use it for agents that are fast (well under a second) and make no
@@ -33,8 +45,8 @@ public sealed class AgentOptions
     public IList<string> ContinuesFrom { get; } = [];
 
     /// <summary>
-    /// Holds a resumed step before it acts whenever its replay differs from its history. By default a step is held only on evidence that the difference is harmful;
-    /// otherwise it goes on, logs a warning and marks its run. Recommended for new agents.
+    /// Holds a resumed step before it acts whenever its replay differs from its history. If it is off, a step is held only on evidence that the difference is harmful;
+    /// otherwise it goes on, logs a warning and marks its run. It is on for an agent that is registered by a contract.
     /// </summary>
     public bool StrictReplay { get; set; }
 

@@ -9,6 +9,8 @@ namespace Coordination.Models.Tests.Replay;
 /// <summary>Executes a program as an agent would. The losers of a race go on, and are awaited at the end of the enclosing turn, call or step.</summary>
 internal sealed class ProgramAgent(AgentContext context, World world, bool namesBranches)
 {
+    private static readonly Contracts.AgentContract<ChildInput, string> ChildContract = new("child");
+
     private static readonly EffectTool Pay = new("pay", EffectClass.Keyed) { Scope = ["path", "value"] };
     private static readonly EffectTool Wrap = new("wrap", EffectClass.Idempotent) { Scope = ["path", "value"] };
 
@@ -82,6 +84,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Budget => $"{await context.BudgetLeftAsync()}",
             Op.Receive => (await context.ReceiveAsync<string>(name, Hour))?.Id ?? "",
             Op.Check => (await context.TryReceiveAsync<string>(name))?.Id ?? "",
+            Op.Child when path.Length % 2 == 0 => await context.CallAsync($"{path}:{value}", ChildContract, new(world.Seed, act)),
             Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { world.Seed, act }),
             Op.Submit => await CurrentStep.OnceAsync(
                 "submission",
@@ -312,4 +315,6 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
 
     /// <summary>The domain event that accompanies each published text.</summary>
     private sealed record Note(string Text);
+
+    private sealed record ChildInput(int Seed, string Act);
 }

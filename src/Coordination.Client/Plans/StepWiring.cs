@@ -1,0 +1,151 @@
+using System.Linq.Expressions;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Coordination.Client;
+
+/// <summary>Splits an expression that builds a step's input into the plan's <c>input</c> and <c>inputFrom</c>.</summary>
+/// <param name="plan">The builder whose steps the expression may use.</param>
+internal sealed class StepWiring(object plan)
+{
+    public Dictionary<string, JsonElement> Input { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, string> InputFrom { get; } = new(StringComparer.Ordinal);
+
+    /// <exception cref="ArgumentException">A plan cannot express the expression.</exception>
+    public static StepWiring Of(string stepId, LambdaExpression input, object plan)
+    {
+        var wiring = new StepWiring(plan);
+        try
+        {
+            wiring.Split(input.Body, OutputPath.ContractOf(input.ReturnType));
+            return wiring;
+        }
+        catch (NotSupportedException refusal)
+        {
+            throw new ArgumentException(
+                $"The input of step '{stepId}' cannot be wired: {refusal.Message}. Compute the value in an agent, between two calls of context.CallAsync.",
+                nameof(input)
+            );
+        }
+    }
+
+    private void Split(Expression body, JsonTypeInfo type)
+    {
+        if (type is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } || body.Type != type.Type)
+        {
+            throw new NotSupportedException($"only the members of a plain record or class can be wired, and this is a {body.Type.Name}");
+        }
+
+        switch (body)
+        {
+            case NewExpression creation:
+                Construct(creation, type);
+                break;
+            case MemberInitExpression initializer:
+                Construct(initializer.NewExpression, type);
+                foreach (var binding in initializer.Bindings)
+                {
+                    var member = type.Properties.FirstOrDefault(one => (one.AttributeProvider as MemberInfo)?.Name == binding.Member.Name);
+                    if (binding is not MemberAssignment assignment || member is null || !IsRead(member))
+                    {
+                        throw new NotSupportedException($"{binding.Member.Name} is not a property that the agent reads from its input");
+                    }
+
+                    Fill(member, assignment.Expression);
+                }
+
+                break;
+            default:
+                // A plan cannot take a whole output as the input, but it can take each of its members.
+                var whole = OutputPath.Of(body);
+                foreach (var member in type.Properties.Where(one => one.Get is not null))
+                {
+                    Wire(member, whole.Member((MemberInfo)member.AttributeProvider!));
+                }
+
+                if (MemberAccess.OmittedFields(type).Any())
+                {
+                    throw new NotSupportedException($"{type.Type.Name} has public fields, which the output's JSON may lack");
+                }
+
+                break;
+        }
+    }
+
+    private void Construct(NewExpression creation, JsonTypeInfo type)
+    {
+        if (creation.Arguments.Count > 0 && !Equals(creation.Constructor, type.ConstructorAttributeProvider))
+        {
+            throw new NotSupportedException($"the agent reads its {type.Type.Name} with another constructor");
+        }
+
+        foreach (var (position, argument) in creation.Arguments.Index())
+        {
+            Fill(
+                type.Properties.FirstOrDefault(one =>
+                    one.AssociatedParameter is { IsMemberInitializer: false } known && known.Position == position
+                ) ?? throw new NotSupportedException($"parameter {position + 1} of {type.Type.Name} has no property of the same name"),
+                argument
+            );
+        }
+
+        if (creation.Arguments.Count == 0 && type.Properties.Any(one => one.AssociatedParameter is { IsMemberInitializer: false }))
+        {
+            throw new NotSupportedException($"the agent reads its {type.Type.Name} with another constructor");
+        }
+    }
+
+    private void Fill(JsonPropertyInfo member, Expression source)
+    {
+        // An initializer replaces the constructor's argument.
+        Input.Remove(member.Name);
+        InputFrom.Remove(member.Name);
+        if (OutputPath.IsIn(source))
+        {
+            Wire(member, PathOf(member, source));
+        }
+        else if (OutputPath.ValueOf(source) is var value && !ContractInput.IsDeclaredDefault(member, value))
+        {
+            Input[member.Name] = member.CustomConverter is { } converter
+                ? JsonSerializer.SerializeToElement(value, member.PropertyType, With(converter))
+                : ContractInput.Of(value, member.PropertyType);
+        }
+    }
+
+    private void Wire(JsonPropertyInfo member, OutputPath path)
+    {
+        if (path.Step.Plan != plan)
+        {
+            throw new NotSupportedException($"step '{path.Step.Id}' belongs to another plan");
+        }
+
+        if (!path.Fits(member.PropertyType) || path.Converter != member.CustomConverter?.GetType())
+        {
+            throw new NotSupportedException($"'{member.Name}' is not read as the same JSON that '{path.Source}' is written as");
+        }
+
+        InputFrom[member.Name] = path.Source;
+    }
+
+    private static OutputPath PathOf(JsonPropertyInfo member, Expression source)
+    {
+        try
+        {
+            return OutputPath.Of(source);
+        }
+        catch (NotSupportedException refusal)
+        {
+            throw new NotSupportedException($"for '{member.Name}', {refusal.Message}", refusal);
+        }
+    }
+
+    private static bool IsRead(JsonPropertyInfo member) => member.Set is not null || member.AssociatedParameter is not null;
+
+    private static JsonSerializerOptions With(System.Text.Json.Serialization.JsonConverter converter)
+    {
+        var options = new JsonSerializerOptions(AgentJson.Options);
+        options.Converters.Insert(0, converter);
+        return options;
+    }
+}

@@ -1,0 +1,53 @@
+using Coordination.Contracts;
+
+namespace Coordination.Workers;
+
+// Runs that are submitted by a contract.
+public sealed partial class RunClient
+{
+#pragma warning disable RS0026 // The first parameter is required, and no other overload accepts its type.
+    /// <summary>Submits a run of one step, as <see cref="SubmitAsync(Contracts.V1.RunPlan, SubmitOptions, CancellationToken)"/> does.</summary>
+    /// <param name="agent">The contract of the agent. Its agent type is also the name of the plan and the id of the step.</param>
+    /// <param name="input">The agent's input.</param>
+    /// <param name="options">The idempotency key, labels and other settings of the submission.</param>
+    /// <param name="plan">Sets the run's deadline, budget or locks: <c>plan => plan.Within(TimeSpan.FromDays(30)).Budget(usd: 5)</c>.</param>
+    /// <param name="cancellationToken">Stops waiting for the database.</param>
+    /// <exception cref="ArgumentException">The plan cannot run, or <paramref name="plan"/> adds a step.</exception>
+    /// <exception cref="InvalidOperationException">The run was submitted before with another input, or the database is not set up.</exception>
+    public async Task<RunHandle<TOutput>> SubmitAsync<TInput, TOutput>(
+        AgentContract<TInput, TOutput> agent,
+        TInput input,
+        SubmitOptions? options = null,
+        Action<PlanBuilder>? plan = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var builder = PlanBuilder.Of(agent, input);
+        plan?.Invoke(builder);
+        var built = builder.Build();
+        if (built.Steps.Count > 1)
+        {
+            throw new ArgumentException(
+                "A run that is submitted by a contract has one step. For several, build the plan with Plan.Named and AddStep, and submit that.",
+                nameof(plan)
+            );
+        }
+
+        return new(await SubmitAsync(built, options, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Waits until the run has ended, and returns its output.</summary>
+    /// <exception cref="RunFailure">The run ended without completing.</exception>
+    /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter.</exception>
+    /// <exception cref="InvalidOperationException">The run has several outputs, or its output is not a <typeparamref name="TOutput"/>.</exception>
+    public async Task<RunOutput<TOutput>> WaitAsync<TOutput>(
+        RunHandle<TOutput> run,
+        TimeSpan timeout,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var ended = await WaitAsync(run.RunId, timeout, cancellationToken).ConfigureAwait(false);
+        return ended.Status == "completed" ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
+    }
+#pragma warning restore RS0026
+}
