@@ -288,6 +288,8 @@ public sealed class Street : IAsyncLifetime
         {
             if (input.Note == "listen")
                 return await new Listener().ExecuteAsync(input, context, cancellationToken);
+            if (input.Note == "vote")
+                return input with { Note = await Votes.When_a_team_awaits_a_vote.VoteAsync(input, context, cancellationToken) };
             if (input.Note == "delegate")
                 return await context.CallAsync<Parcel>(
                     "child",

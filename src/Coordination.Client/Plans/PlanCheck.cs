@@ -69,6 +69,8 @@ public static class PlanCheck
                 found.Add($"{path}.id", $"'{steps[i].Id}' must be 1 to 64 characters from a-z, 0-9, '-' and '_'");
             if (!firstPlace.TryAdd(steps[i].Id, i))
                 found.Add($"{path}.id", $"'{steps[i].Id}' is already the id of plan.steps[{firstPlace[steps[i].Id]}]");
+            if (steps[i].Contract == VotePlan.Contract && !VotePlan.Is(plan))
+                found.Add($"{path}.contract", $"'{VotePlan.Contract}' is reserved for votes that an agent starts with VoteAsync");
             CheckDependencies(steps[i], path, graph, found);
             CheckInput(steps[i], path, graph, limits, found);
             CheckSeveral(steps[i], path, graph, knownAgentTypes, found);

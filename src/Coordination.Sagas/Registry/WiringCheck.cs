@@ -35,7 +35,7 @@ internal sealed class WiringCheck(Func<string, IEnumerable<KnownSchema>> schemas
     /// <summary>Names the contracts that no known worker of their agent type serves. Such a step waits, which is right if its worker is about to be deployed.</summary>
     public IEnumerable<string> UnservedContracts(RunPlan plan) =>
         from step in plan.Steps
-        where step is { Contract: not null, Electorate: null }
+        where step is { Contract: not (null or VotePlan.Contract), Electorate: null }
         let served = schemasOf(step.AgentType).Select(schema => schema.Contract).Distinct(StringComparer.Ordinal).ToList()
         where served.Count > 0 && !served.Contains(step.Contract, StringComparer.Ordinal)
         select $"step '{step.Id}' waits, because no worker has announced the contract '{step.Contract}'{Nearest.Hint(step.Contract!, served)}";
@@ -82,7 +82,10 @@ internal sealed class WiringCheck(Func<string, IEnumerable<KnownSchema>> schemas
         from use in ((string Member, string? Policy)[])
             [("decision.policy", step.Decision?.Policy), ("agreement.policy", step.Agreement?.Policy)]
         where use.Policy is not null && policies?.Contains(use.Policy, StringComparer.Ordinal) is false
-        select (use.Member, $"AddConsensus has no policy '{use.Policy}'{Nearest.Hint(use.Policy!, policies!)}");
+        select (use.Member, $"AddConsensus has no policy '{use.Policy}'{Nearest.Hint(use.Policy!, policies!)}{KnownPolicies(step)}");
+
+    private string KnownPolicies(PlanStep step) =>
+        step.Contract == VotePlan.Contract && policies is { Count: > 0 } ? $"; known policies: {string.Join(", ", policies.Take(20))}" : "";
 
     /// <summary>Says which member of the path is missing, if no schema has the path.</summary>
     private static string? Lacking(IEnumerable<JsonElement?> schemas, string[] path) =>

@@ -26,7 +26,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
         plan.Steps.All(step =>
             step.AgentType is not null
             && types.Contains(step.AgentType)
-            && (step.Contract is null || contracts[step.AgentType].Contains(step.Contract))
+            && (step.Contract is null or VotePlan.Contract || contracts[step.AgentType].Contains(step.Contract))
             && (step.Electorate ?? []).All(types.Contains)
             && (step.Compensation is not { } undo || (types.Contains(undo.AgentType) && !cannotUndo.Contains(undo.AgentType)))
         );
@@ -55,7 +55,7 @@ internal sealed class KnownAgents(IReadOnlyList<AnnouncedAgent> announced, IRead
         {
             // Skip local agents: their contracts are known only after their announcement is handled.
             if (
-                plan.Steps[i] is not { Contract: { } contract, AgentType: { } type, Electorate: null }
+                plan.Steps[i] is not { Contract: { } contract and not VotePlan.Contract, AgentType: { } type, Electorate: null }
                 || local.Contains(type, StringComparer.Ordinal)
             )
                 continue;

@@ -52,6 +52,9 @@ internal sealed class RunAdmission(
         var isPlanInvalid = problems.Count > 0;
         if (!isPlanInvalid)
             problems.AddRange(await OfOtherTenantsAsync(submission.Plan, cause.Tenant, token));
+        var isVote = VotePlan.Is(submission.Plan);
+        if (isVote && VoteRefusal(submission.Plan.Steps[0].AgentType, parent, team) is { } misuse)
+            problems.Add(misuse);
         if (problems.Count == 0)
             problems.AddRange((await contracts.GetAsync(token)).Problems(submission.Plan));
         if (!isPlanInvalid && LockNames.AreUsed(submission.Plan))
@@ -68,7 +71,7 @@ internal sealed class RunAdmission(
         if (problems.Count > 0)
             return new SubmissionVerdict.Reject(problems);
         var wiring = await schemas.ProblemsAsync(submission.Plan, token);
-        if (wiring.Count > 0 && schemas.IsStrict)
+        if (wiring.Count > 0 && (schemas.IsStrict || isVote))
             return new SubmissionVerdict.Reject(wiring);
         List<string> warnings = [.. wiring.Select(one => one.Message), .. await schemas.UnservedContractsAsync(submission.Plan, token)];
 
@@ -87,6 +90,17 @@ internal sealed class RunAdmission(
             { } other => new SubmissionVerdict.Join(other.RunId),
         };
     }
+
+    /// <summary>The host completes a vote's step in the name of its agent type, so only a step may ask for it, and a team only for a type of its own.</summary>
+    private static Problem? VoteRefusal(string agentType, ParentRun? parent, Team? team) =>
+        parent is not null && team?.Types.Contains(agentType, StringComparer.Ordinal) is not false
+            ? null
+            : new Problem
+            {
+                Code = ReasonCode.AdmissionDenied,
+                Path = "plan.steps[0].contract",
+                Message = $"'{VotePlan.Contract}' is reserved for votes that an agent of type '{agentType}' starts with VoteAsync",
+            };
 
     /// <summary>Returns the run that holds the business scope. A repeated submission stays with the run that it has joined, even after that run's end.</summary>
     private async ValueTask<(Guid RunId, bool IsEnding, string? WatchedBy)?> HolderAsync(SubmitRun submission, RunDelivery delivery)

@@ -7,7 +7,7 @@ using Coordination.Sagas.Consensus;
 
 namespace Coordination.Sagas.Runs;
 
-// Ballots: voters choose between different outputs of one step, or decide whether a step may run at all.
+// Ballots: voters choose between different outputs of one step, decide whether a step may run at all, or answer an agent's vote.
 internal sealed partial class RunTurn
 {
     public bool IsVotedOn(RunBallotDecided decided) =>
@@ -106,6 +106,9 @@ internal sealed partial class RunTurn
     /// <summary>Asks the voters whether a step may be done with exactly this input.</summary>
     private void AskForDecision(string id, DecisionPlan decision, JsonElement input) => OpenBallot(id, BeforeTheStep(decision, input));
 
+    private bool IsVote => VotePlan.Is(run.Plan);
+
+    // No option of an agent's vote has arguments, so its decision authorizes no effect.
     private OpenBallot BeforeTheStep(DecisionPlan decision, JsonElement input) =>
         new()
         {
@@ -113,10 +116,10 @@ internal sealed partial class RunTurn
             Policy = decision.Policy,
             Tier = decision.Tier,
             Question = decision.Question,
-            Subject = input,
+            Subject = IsVote ? VotePlan.SubjectOf(input) : input,
             Options =
             [
-                new BallotOption { Name = decision.Allow, Arguments = input },
+                new BallotOption { Name = decision.Allow, Arguments = IsVote ? null : input },
                 .. decision.Others.Select(name => new BallotOption { Name = name }),
             ],
             SafeOption = decision.SafeOption,
@@ -133,7 +136,10 @@ internal sealed partial class RunTurn
             decided.StepId,
             data: [("ballot", $"{decided.BallotId}"), ("outcome", decided.Outcome), ("option", decided.Option)]
         );
-        if (step.Decision is { } decision)
+        // A ballot that was never opened has no hash. Its refusal fails the step below.
+        if (IsVote && decided.OpeningHash is not null)
+            Settle(step.Id, WholeJson.Of(new VoteOutput(decided.BallotId, decided.Outcome, decided.Option)), decision: null);
+        else if (step.Decision is { } decision)
         {
             if (decided.Option == decision.Allow)
             {

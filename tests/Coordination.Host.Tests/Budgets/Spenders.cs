@@ -91,7 +91,7 @@ public sealed class Spenders : IAsyncLifetime
         }
     }
 
-    private sealed class Model : IChatClient
+    internal sealed class Model : IChatClient
     {
         public Task<ChatResponse> GetResponseAsync(
             IEnumerable<ChatMessage> messages,

@@ -109,7 +109,7 @@ internal sealed class Execution : AgentContext, IEffectJournal, IDisposable
     {
         Suspension.ThrowIfRaised();
         await Session.FlushAsync();
-        world.Act(name, name.Replace(':', ' '));
+        world.Act(name, name.Replace(':', ' ').Replace('=', ' '));
         if (world.Children.GetOrAdd(name, (RunInfo?)null) is { } end)
             return end;
         await Suspension.IdleAsync(new Wait.ChildRuns([name]), TimeSpan.Zero, cancellationToken);

@@ -22,6 +22,9 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
     public string RecordName { get; init; } = "count";
     public Change Change { get; init; }
 
+    /// <summary>Whether some of the child runs are votes, whose names contain <c>=</c>.</summary>
+    public bool HasVoters { get; init; }
+
     /// <summary>Writes the program's result to the application's database.</summary>
     public Func<string, Task>? Book { get; init; }
 
@@ -84,6 +87,8 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             Op.Budget => $"{await context.BudgetLeftAsync()}",
             Op.Receive => (await context.ReceiveAsync<string>(name, Hour))?.Id ?? "",
             Op.Check => (await context.TryReceiveAsync<string>(name))?.Id ?? "",
+            Op.Child when HasVoters && path.Length % 2 == 0 =>
+                $"{await context.VoteAsync<DayOfWeek>($"{path}={value}", "days", "When?", act)}",
             Op.Child when path.Length % 2 == 0 => await context.CallAsync($"{path}:{value}", ChildContract, new(world.Seed, act)),
             Op.Child => await context.CallAsync<string>($"{path}:{value}", "child", new { world.Seed, act }),
             Op.Submit => await CurrentStep.OnceAsync(

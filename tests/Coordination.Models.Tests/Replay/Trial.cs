@@ -43,6 +43,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
             {
                 Change = isMutated ? change : Change.None,
+                HasVoters = true,
                 Book = value =>
                     execution.Transaction<Ledger>(
                         "book",
@@ -121,11 +122,16 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         if (end is InputRequiredException question && (question.ResumeAfter is null || random.Next(2) == 0))
             answers[question.QuestionId] = JsonSerializer.SerializeToElement(world.Act(question.QuestionId, question.Question));
         foreach (var child in world.Children.Where(child => child.Value is null && random.Next(2) == 0))
-            world.Children[child.Key] = TestAgentContext.Completed("child", $"v{world.Next()}") with { EndedAt = journal.Now };
+            world.Children[child.Key] = EndOf(child.Key, world.Next()) with { EndedAt = journal.Now };
         sent.Add($"m{sent.Count}");
         journal.Messages.Add(new NewMessage(Guid.Empty, sent[^1], $"n{random.Next(3)}", "\"\""), journal.Now);
         journal.Skipped += TimeSpan.FromHours(random.Next(2) * 3);
     }
+
+    private static RunInfo EndOf(string child, int value) =>
+        child.Contains('=')
+            ? TestAgentContext.Voted(value % 8 == 7 ? null : (DayOfWeek)(value % 8))
+            : TestAgentContext.Completed("child", $"v{value}");
 
     private SessionSettings Settings(int epoch, int holds) =>
         new()

@@ -1,0 +1,44 @@
+using Coordination.Client;
+using Coordination.Contracts;
+using Coordination.Workers;
+
+namespace Coordination.Host.Tests.Votes;
+
+[Trait("needs", "servers")]
+[Collection(OnTheStreet.Name)]
+public sealed class When_a_team_awaits_a_vote(Street street)
+{
+    private enum Remedy
+    {
+        refund,
+        review,
+    }
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    /// <summary>The code of the street's agents for the note <c>vote</c>.</summary>
+    internal static async Task<string> VoteAsync(Street.Parcel parcel, AgentContext context, CancellationToken cancellationToken)
+    {
+        var vote = await context.VoteAsync<Remedy>("own", "refund", "Pay it back?", parcel, cancellationToken);
+        try
+        {
+            var foreign = VotePlan.Of("blue-work", "refund", "Pay it back?", parcel, ["refund", "review"]);
+            return (await context.CallAsync("foreign", foreign, cancellationToken)).Status;
+        }
+        catch (RunFailure failure)
+        {
+            return $"{vote.Choice} {failure.Run.Status} {failure.Run.Reason}";
+        }
+    }
+
+    [Fact]
+    public async Task It_reads_the_choice_but_cannot_vote_as_the_agent_of_another_team()
+    {
+        var run = await street.Shop.SubmitAsync(Plan.Named("vote").Step("one", "red-work", new Street.Parcel(5, "vote")), null, Cancel);
+
+        var end = await street.Shop.WaitAsync(run, Street.Patience, Cancel);
+
+        end.Status.ShouldBe("completed", end.Detail);
+        end.Outputs["one"].GetProperty("note").GetString().ShouldBe($"refund rejected {ReasonCode.AdmissionDenied}");
+    }
+}
