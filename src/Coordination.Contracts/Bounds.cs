@@ -48,6 +48,11 @@ internal static class Bounds
     public const long HoldMs = 86_400_000;
     public const int FairnessKeyLength = 100;
 
+    /// <summary>Labels of one submission.</summary>
+    public const int Labels = 8;
+    public const int LabelKeyLength = 64;
+    public const int LabelValueLength = 200;
+
     /// <summary>Agents one step is asked of.</summary>
     public const int AgentsOfStep = 9;
 

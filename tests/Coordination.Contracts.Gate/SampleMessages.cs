@@ -250,6 +250,7 @@ public static class SampleMessages
             BusinessScope = "ticket/4711",
             Priority = "high",
             FairnessKey = "acme",
+            Labels = ["customer=17"],
             Parent = new RunParent
             {
                 RunId = OtherRun,

@@ -44,7 +44,7 @@ public sealed class EvolutionTests
     [Trait("req", "CTR-06")]
     public void A_renamed_member_is_refused_and_its_old_name_reported_missing(string id)
     {
-        foreach (var minor in new[] { "0", "7" })
+        foreach (var minor in new[] { "0", "99" })
         {
             var name =
                 id == "agent.announced.v1" ? "agentType"

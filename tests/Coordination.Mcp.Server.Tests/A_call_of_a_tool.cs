@@ -55,6 +55,16 @@ public sealed class A_call_of_a_tool(EmbeddedServer server)
     }
 
     [Fact]
+    public async Task Says_what_a_degraded_result_lacks()
+    {
+        var result = await server.As("degraded").RunAsync("greet", new { name = "stranger" });
+
+        result.Text().ShouldBe("Hello, stranger!");
+        result["structuredContent"]!["missing"]!.AsArray().ShouldHaveSingleItem()!.GetValue<string>().ShouldEndWith(": the name");
+        $"{result["content"]![1]!["text"]}".ShouldStartWith("The result is degraded.");
+    }
+
+    [Fact]
     public async Task Is_one_run_for_one_request_key_and_is_refused_with_other_arguments()
     {
         var client = server.As("keyed");

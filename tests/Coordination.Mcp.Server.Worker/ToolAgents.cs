@@ -11,7 +11,15 @@ public static class ToolAgents
 
     public static IServiceCollection AddToolAgents(this IServiceCollection services)
     {
-        Add<Person, string>("greeter", (person, _, _) => Task.FromResult($"Hello, {person.Name}!"));
+        Add<Person, string>(
+            "greeter",
+            (person, context, _) =>
+            {
+                if (person.Name == "stranger")
+                    context.Missing("the name");
+                return Task.FromResult($"Hello, {person.Name}!");
+            }
+        );
         Add<JsonElement, JsonElement>("echo", (input, _, _) => Task.FromResult(input));
         Add<Tree, Tree>("tree", (tree, _, _) => Task.FromResult(tree));
         Add<int[], int>("sum", (numbers, _, _) => Task.FromResult(numbers.Sum()));

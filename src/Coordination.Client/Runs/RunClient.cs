@@ -39,27 +39,31 @@ public sealed partial class RunClient
     /// </summary>
     /// <remarks>The submission commits by itself, also inside a <c>TransactionScope</c>. <c>SubmitInTransactionAsync</c> makes it part of your transaction.</remarks>
     /// <returns>The run's id.</returns>
-    /// <exception cref="ArgumentException">The plan cannot run, or its inputs have more than 8 MB together.</exception>
+    /// <exception cref="ArgumentException">The plan cannot run, its inputs have more than 8 MB together, or an option is invalid.</exception>
     /// <exception cref="InvalidOperationException">
-    /// A run of that id was submitted with another plan, or the database is not set up; the message says what to do.
+    /// A run of that id or key was submitted with another plan, or the database is not set up; the message says what to do.
     /// </exception>
     public async Task<Guid> SubmitAsync(RunPlan plan, SubmitOptions? options = null, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
+        SubmitRules.Check(options);
+        var key = options?.IdempotencyKey;
+        // Journals have the hash of these arguments, so a submission without a key keeps their shape.
+        var request = new
+        {
+            plan,
+            options?.RunId,
+            options?.BusinessScope,
+            options?.Tenant,
+        };
         return await CurrentStep.OnceAsync(
             $"submission of '{plan.Name}'",
-            new
-            {
-                plan,
-                options?.RunId,
-                options?.BusinessScope,
-                options?.Tenant,
-            },
+            key is null ? request : (object)new { request, key },
             id =>
                 submissions.SubmitAsync(
                     plan,
-                    id is null ? options : (options ?? new()) with { RunId = options?.RunId ?? id },
+                    id is null || key is not null ? options : (options ?? new()) with { RunId = options?.RunId ?? id },
                     cancellationToken
                 ),
             cancellationToken
@@ -76,9 +80,9 @@ public sealed partial class RunClient
     /// <param name="options">As for <see cref="SubmitAsync(RunPlan, SubmitOptions, CancellationToken)"/>.</param>
     /// <param name="cancellationToken">Is checked between statements. Interrupting one could break the application's connection.</param>
     /// <returns>The run's id. Wait for the run, or cancel it, only after the commit.</returns>
-    /// <exception cref="ArgumentException">The plan cannot run, or its inputs have more than 8 MB together.</exception>
+    /// <exception cref="ArgumentException">The plan cannot run, its inputs have more than 8 MB together, or an option is invalid.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The transaction has ended or failed, is read-only, or belongs to another database or provider; a run of that id was submitted with another plan; or the database is
+    /// The transaction has ended or failed, is read-only, or belongs to another database or provider; a run of that id or key was submitted with another plan; or the database is
     /// not set up.
     /// </exception>
     public async Task<Guid> SubmitInTransactionAsync(

@@ -6,12 +6,36 @@ namespace Coordination.Workers;
 /// <summary>A run as the database shows it.</summary>
 public sealed partial record RunInfo
 {
+    /// <summary>The run is executing or waiting.</summary>
+    public const string Running = "running";
+
+    /// <summary>The run is stopping its steps.</summary>
+    public const string Cancelling = "cancelling";
+
+    /// <summary>The run is compensating its completed steps.</summary>
+    public const string Compensating = "compensating";
+
+    /// <summary>Terminal: every step is done. The result may still be degraded; see <see cref="Missing"/>.</summary>
+    public const string Completed = "completed";
+
+    /// <summary>Terminal: some steps are done and stay done, and others are not.</summary>
+    public const string Partial = "partial";
+
+    /// <summary>Terminal: a step has failed.</summary>
+    public const string Failed = "failed";
+
+    /// <summary>Terminal: the run was cancelled.</summary>
+    public const string Cancelled = "cancelled";
+
+    /// <summary>Terminal: the run's deadline has passed.</summary>
+    public const string Expired = "expired";
+
+    /// <summary>Terminal: the host has refused the submission; see <see cref="Problems"/>.</summary>
+    public const string Rejected = "rejected";
+
     public required Guid RunId { get; init; }
 
-    /// <summary>
-    /// <c>pending</c> (submitted, not accepted yet), <c>running</c>, <c>compensating</c>, ... or terminal: <c>completed</c>, <c>partial</c>, <c>failed</c>,
-    /// <c>cancelled</c>, <c>expired</c>, <c>rejected</c>.
-    /// </summary>
+    /// <summary>One of the constants of this type, such as <see cref="Running"/> or <see cref="Completed"/>.</summary>
     public required string Status { get; init; }
 
     /// <summary>The run's deadline; only compensation continues after it. Null until the run is accepted.</summary>
@@ -38,6 +62,15 @@ public sealed partial record RunInfo
     /// <summary>Outputs of the steps that no other depends on, by step id; empty until the run is terminal. Above 64 MB in total, the largest are omitted.</summary>
     public IReadOnlyDictionary<string, JsonElement> Outputs { get; init; } = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
 
+    /// <summary>
+    /// What the outputs of the run's steps lack, as up to 100 entries <c>step: what</c>; empty until the run is terminal. An agent has declared each with
+    /// <c>context.Missing</c>, or a fallback model has answered.
+    /// </summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+
+    /// <summary>Whether the result lacks something, even if the run has completed. <see cref="Missing"/> says what.</summary>
+    public bool IsDegraded => Missing.Count > 0;
+
     /// <summary>What the run has cost so far, by itself and with its child runs and votes.</summary>
     public RunCost Cost { get; init; } = RunCost.None;
 
@@ -52,5 +85,5 @@ public sealed partial record RunInfo
     internal bool HasReferences => Outputs.Values.Any(BodyReference.IsIn);
 
     /// <summary>Whether the status is final.</summary>
-    public bool IsTerminal => Status is "completed" or "partial" or "failed" or "cancelled" or "expired" or "rejected";
+    public bool IsTerminal => Status is Completed or Partial or Failed or Cancelled or Expired or Rejected;
 }

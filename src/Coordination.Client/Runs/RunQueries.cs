@@ -11,7 +11,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
         + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
-        + ", ended_at";
+        + ", ended_at, missing";
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
@@ -24,7 +24,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at FROM {rejections} j
+                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL FROM {rejections} j
                   WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
@@ -57,6 +57,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             FailedStep = Text(row, 2),
             Compensated = Texts(row, 3),
             NotCompensated = Texts(row, 9),
+            Missing = Texts(row, 13),
             Outputs = Text(row, 4) is { } outputs
                 ? JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(outputs)!
                 : new Dictionary<string, JsonElement>(StringComparer.Ordinal),

@@ -29,9 +29,9 @@ internal sealed class RunSubmissions(
     {
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
-        if (options?.RunId is not null)
+        if (options is { RunId: not null } or { IdempotencyKey: not null })
         {
-            await FindEarlierAsync(submission.Message, within: null, cancellationToken);
+            await FindEarlierAsync(submission.Message, options, within: null, cancellationToken);
         }
 
         await StoreAsync(submission, envelope, cancellationToken, alongside);
@@ -65,9 +65,9 @@ internal sealed class RunSubmissions(
         try
         {
             var transaction = await store.JoinAsync(connection, cancellationToken);
-            if (options?.RunId is not null)
+            if (options is { RunId: not null } or { IdempotencyKey: not null })
             {
-                await FindEarlierAsync(run, transaction, cancellationToken);
+                await FindEarlierAsync(run, options, transaction, cancellationToken);
             }
 
             await transaction.WriteAsync(
@@ -87,8 +87,11 @@ internal sealed class RunSubmissions(
     private (LightSubmission Submission, Envelope Envelope) Prepare(RunPlan plan, SubmitOptions? options)
     {
         Check(plan);
-        var runId = options?.RunId ?? CurrentStep.NewId();
+        SubmitRules.Check(options);
         var (step, tenant) = (CurrentStep.Value, CurrentStep.TenantOf(options?.Tenant));
+        var runId = options?.IdempotencyKey is { } key
+            ? SubmitRules.RunIdOf(tenant, units.Dialect.TeamLogin, plan.Name, key)
+            : options?.RunId ?? CurrentStep.NewId();
         Tenants.Add(runId, tenant);
         var parent = options?.Detached != true && step?.Cause.Tenant == tenant ? step : null;
         var submission = LightSubmission.Of(
@@ -100,6 +103,7 @@ internal sealed class RunSubmissions(
                 BusinessScope = options?.BusinessScope,
                 Priority = options?.Priority is { } priority ? EnumNames.Of(priority) : null,
                 FairnessKey = options?.FairnessKey,
+                Labels = SubmitRules.LabelsOf(options),
                 StartAtUnixMs = StartTime.Write(options?.StartAt),
                 Parent = parent?.Asks(call: null),
                 Origin = step?.Cause.Tenant == tenant ? step.Origin : null,
@@ -185,13 +189,22 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
-    private async Task FindEarlierAsync(SubmitRun run, ICallerTransaction? within, CancellationToken cancellationToken)
+    private async Task FindEarlierAsync(
+        SubmitRun run,
+        SubmitOptions options,
+        ICallerTransaction? within,
+        CancellationToken cancellationToken
+    )
     {
         var runId = run.RunId;
         var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken, within);
         if (hash is not null && hash != PlanHash.Of(run.Plan))
         {
-            throw new InvalidOperationException($"Run {runId} was submitted before with another plan; use a new id for new work.");
+            throw new InvalidOperationException(
+                options.IdempotencyKey is null
+                    ? $"Run {runId} was submitted before with another plan; use a new id for new work."
+                    : $"The idempotency key belongs to run {runId}, which has another plan or input; use a new key for new work."
+            );
         }
 
         if (refusedAt is { } at)

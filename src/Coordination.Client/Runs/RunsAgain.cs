@@ -11,7 +11,7 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
     /// <summary>Returns the id of a run's rerun. It is deterministic, so repeated requests create only one run.</summary>
     public static Guid IdOf(Guid runId) => DerivedRun.IdOf(runId, $"again\n{runId:N}");
 
-    /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope, the priority, the fairness key and the team that can see the run.</summary>
+    /// <summary>Adds the resubmission to a unit of work. It keeps the requester, the tenant, the business scope, the priority, the fairness key, the labels and the team that can see the run.</summary>
     /// <returns>The new run's id.</returns>
     /// <exception cref="ArgumentException">The run does not exist, or its plan's stored inputs are missing.</exception>
     public async Task<Guid> SubmitAsync(IUnitOfWork work, Guid runId, string requestedBy, CancellationToken cancellationToken)
@@ -61,6 +61,8 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             sentBy: await SubmitterAsync(run.Watchers, cancellationToken)
         );
         work.Execute(RerunTable.Link(units.Dialect, again, runId, fromStep: null, requestedBy));
+        // A run can have more labels than fit into a submission.
+        work.Execute(LabelTable.Inherit(again, runId));
         return again;
     }
 

@@ -3,8 +3,20 @@ namespace Coordination.Workers;
 /// <summary>Optional settings of a submission.</summary>
 public sealed record SubmitOptions
 {
-    /// <summary>The run's id and idempotency key. Null generates a new id. Submitting the same id again joins the existing run.</summary>
+    /// <summary>The run's id. Null generates a new id. Submitting the same id again joins the existing run. Set either this or <see cref="IdempotencyKey"/>.</summary>
     public Guid? RunId { get; init; }
+
+    /// <summary>
+    /// Identifies the request, for example by a claim's number: 1 to 200 characters. The same tenant, team, plan name and key give the same run for as long as that run is
+    /// retained, also inside a step. Repeating the key with another plan or input throws once the host has accepted the first.
+    /// </summary>
+    public string? IdempotencyKey { get; init; }
+
+    /// <summary>
+    /// Up to 8 labels by which operators find the run, for example <c>[new("customer", "17")]</c>. Child runs, detached runs, reruns and ballots inherit them. A key has
+    /// 1 to 64 ASCII letters, digits, '-', '_' or '.', and may repeat. A value has 1 to 200 characters, without control characters or double quotes.
+    /// </summary>
+    public IReadOnlyList<KeyValuePair<string, string>>? Labels { get; init; }
 
     /// <summary>The requester's name, 1 to 200 characters. Null means the name of this program.</summary>
     public string? Requester { get; init; }

@@ -36,6 +36,12 @@ public sealed record SubmitRun : IRunMessage
     /// <c>run.submit.v2</c> with minor version 1.
     /// </summary>
     public long? StartAtUnixMs { get; init; }
+
+    /// <summary>
+    /// Up to 8 labels by which operators find the run, each as <c>key=value</c>. A key has 1 to 64 ASCII letters, digits, '-', '_' or '.'. A value has 1 to 200
+    /// characters, without control characters or double quotes. Since 1.7.
+    /// </summary>
+    public IReadOnlyList<string>? Labels { get; init; }
 }
 
 /// <summary>The step that asked for a run, which is then a child of the step's run.</summary>

@@ -33,6 +33,7 @@ internal static class RunRules
 
         Origin(message.Origin, findings);
         Turn(message.Priority, message.FairnessKey, findings);
+        LabelRules.Check(message.Labels ?? [], findings);
         PlanRules.Check("plan", message.Plan, findings);
     }
 

@@ -18,6 +18,8 @@ internal static class RunPrinter
             output.Line($"compensated  {string.Join(", ", run.Compensated)}");
         if (run.NotCompensated.Count > 0)
             output.Line($"not compensated  {string.Join(", ", run.NotCompensated)}");
+        foreach (var lack in run.Missing)
+            output.Line($"missing      {lack.ReplaceLineEndings(" ")}");
         Cost(run.Cost, output);
         foreach (var (step, result) in run.Outputs.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             output.Line($"output       {step}: {result.GetRawText()}");
@@ -37,6 +39,8 @@ internal static class RunPrinter
             output.Line($"priority     {run.Priority}");
         if (run.FairnessKey is { } key)
             output.Line($"fairness key {key.ReplaceLineEndings(" ")}");
+        foreach (var label in details.Labels ?? [])
+            output.Line($"label        {label.ReplaceLineEndings(" ")}");
         output.Line($"accepted     {Output.When(run.AcceptedAt)}, deadline {Output.When(run.DeadlineAt)}");
         if (run.EndedAt is { } ended)
             output.Line($"ended        {Output.When(ended)} after {(ended - run.AcceptedAt).TotalSeconds:0.0} s");

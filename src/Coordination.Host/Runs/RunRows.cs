@@ -123,6 +123,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The run that it repeats, and the runs that repeat it.</summary>
     public RerunLinks? Rerun { get; init; }
 
+    /// <summary>Its labels, as <c>key=value</c>.</summary>
+    public IReadOnlyList<string>? Labels { get; init; }
+
     public RunCost? Cost { get; init; }
 
     /// <summary>The budgets that hold the run, or a run that it has caused.</summary>

@@ -23,15 +23,21 @@ internal sealed class RunViews(IQueries database)
         from coordination.coord_v1_runs r
         """;
 
-    public Task<IReadOnlyList<RunRow>> ListAsync(IReadOnlyCollection<string> statuses, int limit, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<RunRow>> ListAsync(
+        IReadOnlyCollection<string> statuses,
+        Sql? matches,
+        int limit,
+        CancellationToken cancellationToken
+    )
     {
         Sql waiting = $"""
             or (ended_at is null and (exists (select 1 from coordination.coord_v1_steps s where s.run_id = r.run_id and s.question_id is not null)
               or run_id in (select b.run_id from {BallotsForPeople})))
             """;
         var orWaiting = Sql.If(statuses.Contains(RunStatus.Waiting, StringComparer.Ordinal), waiting);
-        var filter = Sql.If(statuses.Count > 0, $"where status {statuses:in} {orWaiting}");
-        return database.QueryAsync($"{Runs} {filter} order by accepted_at desc limit {limit}", Run, cancellationToken);
+        var andStatus = Sql.If(statuses.Count > 0, $"and (status {statuses:in} {orWaiting})");
+        var filter = matches ?? Sql.Raw("true");
+        return database.QueryAsync($"{Runs} where {filter} {andStatus} order by accepted_at desc limit {limit}", Run, cancellationToken);
     }
 
     /// <summary>Lists the open questions of these runs.</summary>

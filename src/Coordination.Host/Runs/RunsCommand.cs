@@ -91,10 +91,16 @@ internal static class RunsCommand
             .. RunStatus.Terminal.Where(each => each != "rejected"),
         ]);
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "List runs, newest first.") { status, limit }.WithExamples(
+        var query = new Option<string?>("--query")
+        {
+            Description = "Show only runs that match this query of the monitor.",
+            HelpName = "QUERY",
+        };
+        var command = new Command("list", "List runs, newest first.") { status, query, limit }.WithExamples(
             "coordination runs list",
             "coordination runs list --status failed --status expired --limit 200",
             "coordination runs list --status waiting",
+            "coordination runs list --query label:customer=17",
             "coordination runs list --json"
         );
         Invocation.Attach(
@@ -102,10 +108,12 @@ internal static class RunsCommand
             terminal,
             async (invocation, cancellationToken) =>
             {
+                var parsed = invocation.Arguments.GetValue(query) is { } text ? RunQuery.Parse(text) : null;
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var matches = parsed is null ? null : await RunQuery.ConditionAsync(office.Views, parsed, cancellationToken);
                 var (most, only) = (invocation.Arguments.GetValue(limit), invocation.Arguments.GetValue(status) ?? []);
                 var views = new RunViews(office.Views);
-                var runs = await views.ListAsync(only, most, cancellationToken);
+                var runs = await views.ListAsync(only, matches, most, cancellationToken);
                 var held = await new HeldRuns(office).OfAsync(
                     [.. runs.Where(run => !RunStatus.IsTerminal(run.Status)).Select(run => run.RunId)],
                     cancellationToken
@@ -195,6 +203,7 @@ internal static class RunsCommand
                     Parent = await office.Tree.ParentAsync(details.Run.RunId, moment: null, cancellationToken),
                     Children = await office.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
                     Transcript = await transcript.ReadAsync(invocation, office, details.Run.RunId, cancellationToken),
+                    Labels = await LabelReads.OfAsync(office.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),

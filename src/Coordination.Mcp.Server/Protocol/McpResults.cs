@@ -24,10 +24,13 @@ internal static class McpResults
                 + $"Call {ServedTool.Status} with this runId to get the result, or {ServedTool.Cancel} to cancel it.";
         var output = outcome?.Output is { } value ? value.AsString() ?? JsonSerializer.Serialize(value, ToolJson.Options) : null;
         var isError = outcome?.Error is not null;
+        var missing = outcome?.Missing is { Count: > 0 } lacks ? lacks : null;
+        // A model may see only the text. The warning follows the output, which clients expect in the first block.
+        var warning = missing is null ? null : Text.Bounded($"The result is degraded. Missing: {string.Join("; ", missing)}", 4_000);
         return new CallToolResult
         {
             IsError = isError,
-            Content = [.. new[] { message, output }.OfType<string>().Select(text => new TextContentBlock { Text = text })],
+            Content = [.. new[] { message, output, warning }.OfType<string>().Select(text => new TextContentBlock { Text = text })],
             // The outputs of a partial run need not match the tool's schema.
             StructuredContent = ToolJson.Of(
                 new
@@ -35,6 +38,7 @@ internal static class McpResults
                     runId,
                     status = outcome?.Status ?? "running",
                     output = isError ? null : outcome?.Output,
+                    missing,
                 }
             ),
         };

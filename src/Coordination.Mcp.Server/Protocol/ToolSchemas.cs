@@ -57,6 +57,12 @@ internal static class ToolSchemas
             runId = new { type = "string" },
             status = new { type = "string", @enum = (string[])["running", "completed", "partial", "failed", "cancelled", "expired"] },
             output = Rebased(output ?? default, "#/properties/output", ref refers) ?? new JsonObject(),
+            missing = new
+            {
+                type = "array",
+                items = new { type = "string" },
+                description = "Present if the result is degraded: what the output lacks.",
+            },
         };
         return ToolJson.Of(
             new

@@ -29,4 +29,8 @@ internal sealed record RunQuestion(string Key, string StepId, string Text, StepQ
 /// <param name="Status">The run's final status.</param>
 /// <param name="Output">The output of its last step or, if it has several last steps or is partial, the outputs by step id.</param>
 /// <param name="Error">Why the call did not succeed; null if it did.</param>
-internal sealed record RunOutcome(string Status, JsonElement? Output, string? Error);
+internal sealed record RunOutcome(string Status, JsonElement? Output, string? Error)
+{
+    /// <summary>What the output lacks although the run has completed.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+}

@@ -104,7 +104,10 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
                 run.Status,
                 run.Outputs.Count == 1 ? run.Outputs.Values.Single() : ToolJson.Of(run.Outputs),
                 null
-            ),
+            )
+            {
+                Missing = run.Missing,
+            },
             _ => new RunOutcome(run.Status, run.Outputs.Count > 0 ? ToolJson.Of(run.Outputs) : null, Failure(run)),
         };
     }

@@ -241,6 +241,7 @@ internal static class RunEndpoints
             Priority = file.Run.Priority,
             FairnessKey = file.Run.FairnessKey,
             Locks = file.Run.Locks,
+            Labels = await page.LabelsAsync(file.Run.RunId, stop),
         };
     }
 

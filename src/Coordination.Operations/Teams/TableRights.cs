@@ -178,6 +178,7 @@ internal static class TableRights
         "run_cost",
         "run_history",
         "run_join",
+        "run_label",
         "run_message",
         "run_rejection",
         "run_rerun",

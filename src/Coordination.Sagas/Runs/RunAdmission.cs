@@ -25,7 +25,7 @@ internal abstract record SubmissionVerdict
     internal sealed record Reject(List<Problem> Problems) : SubmissionVerdict;
 }
 
-/// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree and business scope. It writes nothing.</summary>
+/// <summary>Checks a submission's sender, plan, tenant, contracts, locks, run tree, business scope and labels. It writes nothing.</summary>
 internal sealed class RunAdmission(
     RunLimits limits,
     RunStore store,
@@ -76,7 +76,7 @@ internal sealed class RunAdmission(
         List<string> warnings = [.. wiring.Select(one => one.Message), .. await schemas.UnservedContractsAsync(submission.Plan, token)];
 
         var holder = await HolderAsync(submission, delivery);
-        return holder switch
+        SubmissionVerdict verdict = holder switch
         {
             null => new SubmissionVerdict.Start(parent)
             {
@@ -89,6 +89,20 @@ internal sealed class RunAdmission(
             ]),
             { } other => new SubmissionVerdict.Join(other.RunId),
         };
+        return await LabelProblemAsync(submission, verdict, delivery) is { } tooMany ? new SubmissionVerdict.Reject([tooMany]) : verdict;
+    }
+
+    private async ValueTask<Problem?> LabelProblemAsync(SubmitRun submission, SubmissionVerdict verdict, RunDelivery delivery)
+    {
+        if (submission.Labels is not { Count: > 0 })
+            return null;
+        var other = verdict switch
+        {
+            SubmissionVerdict.Join join => join.RunId,
+            SubmissionVerdict.Start => (await store.Chains.OriginAsync(submission, delivery))?.RunId,
+            _ => (Guid?)null,
+        };
+        return other is { } runId ? await RunLabels.ProblemAsync(submission, runId, delivery) : null;
     }
 
     /// <summary>The host completes a vote's step in the name of its agent type, so only a step may ask for it, and a team only for a type of its own.</summary>

@@ -14,9 +14,8 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
     private readonly string chain = sql.Table("run_chain");
 
     /// <summary>Records a new run's chain and own budget. Returns the ids of the budgets that cover it, or null. It reads nothing for a run that no step has submitted.</summary>
-    public async ValueTask<string?> StartAsync(SubmitRun submission, bool isChild, RunDelivery delivery)
+    public async ValueTask<string?> StartAsync(SubmitRun submission, ChainOrigin? origin, bool isChild, RunDelivery delivery)
     {
-        var origin = await OriginAsync(submission, delivery);
         var (work, ids) = (delivery.Work, BudgetRules.Split(origin?.Budgets).ToList());
         if (origin is not null)
         {
@@ -92,7 +91,7 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
         );
 
     /// <summary>Reads the step that submits the run. An origin that is not the sending team's own is ignored, so that no team spends another's budget.</summary>
-    private async ValueTask<ChainOrigin?> OriginAsync(SubmitRun submission, RunDelivery delivery)
+    public async ValueTask<ChainOrigin?> OriginAsync(SubmitRun submission, RunDelivery delivery)
     {
         var (work, cause, team, token) = delivery;
         if ((submission.Parent?.RunId ?? submission.Origin?.RunId) is not { } runId)

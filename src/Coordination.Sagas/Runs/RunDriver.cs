@@ -73,6 +73,7 @@ public sealed class RunDriver
                 break;
             case SubmissionVerdict.Join(var running):
                 store.Joined(work, submission.RunId, running);
+                RunLabels.Add(submission, running, delivery);
                 mail.Joined(work, cause, submission.RunId, running);
                 if (team is null && ScheduleRuns.ScheduleOf(submission) is { } schedule)
                     work.Execute(new ScheduleTable(work.Dialect).Joined(schedule));
@@ -153,6 +154,12 @@ public sealed class RunDriver
         var before = saga.Load(plans);
         if (team is not null && Watchers.Refusal(team, before, saga.WatchedBy, message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
+        if (message is SubmitRun { Labels.Count: > 0 } repeated && PlanHash.Of(repeated.Plan) == before.PlanHash)
+        {
+            if (await RunLabels.ProblemAsync(repeated, before.RunId, delivery) is { } tooMany)
+                throw new MessageRefusedException(tooMany.Code, tooMany.Message);
+            RunLabels.Add(repeated, before.RunId, delivery);
+        }
 
         using var span = SagaSpan.Start(Wire.RunsEndpoint, message, cause, saga.TraceParent, ("coordination.run_id", message.RunId));
         var (decision, known) = await DecideAsync(
@@ -285,7 +292,11 @@ public sealed class RunDriver
             saga.TreeRootId = parent.Root;
             store.Below(work, submission.RunId, caller.RunId, parent);
         }
-        saga.Budgets = await store.Chains.StartAsync(submission, isChild: parent is not null, delivery);
+        var origin = await store.Chains.OriginAsync(submission, delivery);
+        saga.Budgets = await store.Chains.StartAsync(submission, origin, isChild: parent is not null, delivery);
+        if ((rerun?.Request.SourceRunId ?? origin?.RunId) is { } source)
+            work.Execute(LabelTable.Inherit(submission.RunId, source));
+        RunLabels.Add(submission, submission.RunId, delivery);
         saga.Tenant = cause.Tenant;
         saga.WatchedBy = Watchers.And(parent?.WatchedBy, team);
         saga.BusinessScope = submission.BusinessScope;

@@ -63,7 +63,7 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, Time, cancellationToken);
         }
 
-        foreach (var (table, column) in SpendTables)
+        foreach (var (table, column) in KeptWithJournals)
         {
             var old = $"{column} < {Before}{(table == "budget" ? " AND period IS NULL" : table == "spend" ? " AND settled" : "")}";
             StatementParameter keep = ("keep", -(long)options.KeepEffects.TotalMilliseconds, ColumnKind.Int64);
@@ -81,14 +81,15 @@ internal sealed partial class RunRetention(
         return removed;
     }
 
-    /// <summary>The ledger's tables with their age columns. The daily sums stay.</summary>
-    private static readonly (string Table, string Column)[] SpendTables =
+    /// <summary>The tables that are kept as long as journals, with their age columns. The ledger's daily sums stay.</summary>
+    private static readonly (string Table, string Column)[] KeptWithJournals =
     [
         ("spend", "at"),
         ("run_chain", "at"),
         ("run_cost", "changed_at"),
         ("budget", "changed_at"),
         ("spend_alert", "raised_at"),
+        ("run_label", "run_ended_at"),
     ];
 
     protected override async Task PassAsync(CancellationToken cancellationToken)
@@ -123,6 +124,7 @@ internal sealed partial class RunRetention(
             return 0;
         }
 
+        work.Execute(LabelTable.Retire(ended));
         // History can be deleted only while its run's row shows that the run has ended, so delete the run last.
         StatementParameter runs = ("runs", ended.ToArray(), ColumnKind.Uuid);
         foreach (

@@ -45,7 +45,10 @@ internal sealed class RunWriter(
         foreach (var (stepId, from, to) in decision.StepTransitions.Where(transition => !transition.IsDeclared))
             logger.UndeclaredTransition($"Step {stepId} of run", next.RunId, $"{from}", $"{to}", $"message {cause.MessageId}");
         foreach (var open in decision.Actions.OfType<RunAction.OpenBallot>())
+        {
             store.Chains.Opened(work, open.Ballot.BallotId, saga);
+            work.Execute(LabelTable.Inherit(open.Ballot.BallotId, saga.CorrelationId, isBallot: true));
+        }
         List<HistoryEntry> entries = [.. decision.Actions.OfType<RunAction.Record>().Select(r => r.Entry)];
         store.Append(work, saga.CorrelationId, cause, entries);
         long? fencingToken = null;

@@ -87,7 +87,7 @@ public sealed class RunsOptions
 
     /// <summary>
     /// The retention period of effects and journals, from a run's last record. It applies if teams exist, whose workers may not delete them. Otherwise the workers delete
-    /// them according to their own options. It is also that of paid calls and run budgets. 31 days to 10 years.
+    /// them according to their own options. It is also that of paid calls, run budgets and labels. 31 days to 10 years.
     /// </summary>
     public TimeSpan KeepEffects { get; set; } = TimeSpan.FromDays(400);
 

@@ -89,9 +89,10 @@ public abstract partial class AgentContext
         return TypedOutputAsync<TOutput>(name, CallChildAsync(name, plan, identity, cancellationToken));
     }
 
-    private static async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)
+    private async Task<T> TypedOutputAsync<T>(string name, Task<RunInfo> child)
     {
         var run = await child;
+        Session.Failures.Inherit(name, run.Missing);
         // The contract's output type may be nullable.
         return default(T) is null && run.Outputs.Values.SingleOrDefault().ValueKind == JsonValueKind.Null
             ? default!

@@ -160,6 +160,16 @@ internal sealed class StepFailures(StepJournal journal)
         journal.AddLater(journal.Decision(MissingSaid, text) with { Code = ReasonCode.Degraded });
     }
 
+    /// <summary>Adds what a child run's result lacks. It excuses no failure, and needs no journal record, because a replay reads the child run again.</summary>
+    public void Inherit(string child, IEnumerable<string> lacks)
+    {
+        lock (gate)
+        {
+            var added = lacks.Select(lack => Text.Bounded($"child run '{child}', {lack}", 500)).Except(missing, StringComparer.Ordinal);
+            missing.AddRange(added.Take(MostMissing - missing.Count).ToList());
+        }
+    }
+
     /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or it has become another call's failure.</summary>
     public void Handled(EffectFailure failure)
     {

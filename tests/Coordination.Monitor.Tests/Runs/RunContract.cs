@@ -31,7 +31,15 @@ public abstract class RunContract
     public async Task Filters_find_the_runs_they_mean_and_no_others()
     {
         await using var host = await StartAsync();
-        var good = await host.RunAsync(Plans.Review("ticket"), new SubmitOptions { Requester = "billing", BusinessScope = "order 7" });
+        var good = await host.RunAsync(
+            Plans.Review("ticket"),
+            new SubmitOptions
+            {
+                Requester = "billing",
+                BusinessScope = "order 7",
+                Labels = [new("customer", "17")],
+            }
+        );
         var bad = await host.RunAsync(Plans.Review("patch", code: "fail"), new SubmitOptions { Requester = "support" });
         var open = await host.Runs.SubmitAsync(Plans.Review("patch", review: "ask"), new SubmitOptions { Requester = "support" });
         // A row shows its wait a moment before the search knows it.
@@ -44,6 +52,9 @@ public abstract class RunContract
         await Finds("name:patch status:failed", bad);
         await Finds("requester:support waits:person", open);
         await Finds("scope:\"order 7\"", good);
+        await Finds("label:customer=17,customer=18", good);
+        await Finds("-label:customer=17 agent:critic", bad, open);
+        (await host.GetAsync($"runs/{good}")).GetProperty("labels")[0].GetString().ShouldBe("customer=17");
         await Finds("agent:critic", good, bad, open);
         await Finds("reason:NON_RETRYABLE", bad);
         await Finds("step:code", bad);

@@ -56,6 +56,9 @@ public sealed record RunDetail(
 
     /// <summary>The locks that the plan names for the whole run.</summary>
     public IReadOnlyList<string>? Locks { get; init; }
+
+    /// <summary>The labels of the run, including inherited ones and those of joined submissions.</summary>
+    public IReadOnlyList<string>? Labels { get; init; }
 }
 
 /// <summary>The step that asked for a run, with the name and the status of its own run. Call: the name it gave the run; null: it does not wait for it.</summary>

@@ -17,6 +17,9 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
 
     public MarkReads Marks { get; } = new(reads);
 
+    public Task<IReadOnlyList<string>> LabelsAsync(Guid runId, CancellationToken cancellationToken) =>
+        LabelReads.OfAsync(reads, runId, cancellationToken);
+
     /// <summary>Reads a run. For a submission that joined a run, it reads that run.</summary>
     /// <exception cref="Refusal">There is no such run.</exception>
     public async Task<RunFile> FileAsync(Guid asked, CancellationToken cancellationToken)

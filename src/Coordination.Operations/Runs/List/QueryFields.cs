@@ -8,6 +8,9 @@ internal enum FieldKind
 
     /// <summary>A whole value in the run's journal or history, whatever its case. No index has it.</summary>
     Recorded,
+
+    /// <summary>An exact <c>key=value</c>.</summary>
+    Label,
     Status,
     Flag,
     Id,
@@ -34,6 +37,7 @@ internal static class QueryFields
         (new("name", "The plan's name", "name:ticket-triage", null), FieldKind.Term, "name"),
         (new("requester", "Who submitted the run", "requester:billing", null), FieldKind.Term, "requester"),
         (new("scope", "The whole business key; 'about' is an alias", "scope:\"order 7\"", null), FieldKind.Term, "scope"),
+        (new("label", "One of its labels, as an exact key=value", "label:customer=17", null), FieldKind.Label, "label"),
         (new("tenant", "The tenant that the run belongs to", "tenant:default", null), FieldKind.Term, "tenant"),
         (new("agent", "An agent type among its steps", "agent:coder", null), FieldKind.Term, "agent"),
         (new("reason", "Why the run did not complete normally", "reason:DEADLINE_EXCEEDED", null), FieldKind.Term, "reason"),

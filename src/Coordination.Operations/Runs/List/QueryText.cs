@@ -138,7 +138,10 @@ internal static class QueryText
         if (clause.Values.Count == 0)
             return Problem($"'{name}' has no value.", $"{not}{field.Example}");
         var kind = QueryFields.KindOf(name);
-        if (clause.Operator != ":" && kind is FieldKind.Term or FieldKind.Recorded or FieldKind.Status or FieldKind.Flag or FieldKind.Id)
+        if (
+            clause.Operator != ":"
+            && kind is FieldKind.Term or FieldKind.Recorded or FieldKind.Label or FieldKind.Status or FieldKind.Flag or FieldKind.Id
+        )
             return Problem($"'{name}' does not support < or >. Use a colon.", $"{not}{name}:{clause.Values[0]}");
         foreach (var value in clause.Values)
         {

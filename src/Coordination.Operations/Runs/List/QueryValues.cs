@@ -24,6 +24,8 @@ internal static class QueryValues
             FieldKind.Number when Numbers(op, value, Count) is null => "a number is 3, 10k or 2m; a range is two of them with .. between.",
             FieldKind.Dollars when Numbers(op, value, MicroDollars) is null =>
                 "an amount is in dollars, like 0.50; a range is two of them with .. between.",
+            FieldKind.Label when value.Split('=', 2) is not [{ Length: > 0 }, { Length: > 0 }] =>
+                "a label is key=value. If the value has a space or a comma, quote both: label:\"customer=Ann Lee\".",
             FieldKind.Id when Id(value) is null =>
                 "an id is hexadecimal: give the whole id, a prefix of at least two digits, or a suffix of at least four.",
             _ => null,

@@ -16,6 +16,9 @@ internal abstract record RunCondition(bool Negated)
     /// <summary>The run's journal has any of these models or tools, or its history has any of these errors.</summary>
     internal sealed record Recorded(string Field, IReadOnlyList<string> Any, bool Negated) : RunCondition(Negated);
 
+    /// <summary>The run has any of these labels.</summary>
+    internal sealed record Labels(IReadOnlyList<string> Any, bool Negated) : RunCondition(Negated);
+
     internal sealed record Times(string Column, IReadOnlyList<Interval<DateTimeOffset>> Any, bool Negated) : RunCondition(Negated);
 
     internal sealed record Numbers(string Column, IReadOnlyList<Interval<long>> Any, bool Negated) : RunCondition(Negated);
@@ -87,6 +90,7 @@ internal static class RunFilter
             FieldKind.Status => Status([.. clause.Values.Select(StatusWords.Plain)], clause.Negated),
             FieldKind.Flag => Flag(column, clause),
             FieldKind.Recorded => new RunCondition.Recorded(column, clause.Values, clause.Negated),
+            FieldKind.Label => new RunCondition.Labels(clause.Values, clause.Negated),
             FieldKind.Id when column == "parent_run_id" => new RunCondition.Parents(
                 [.. clause.Values.Select(value => QueryValues.Id(value)!)],
                 clause.Negated

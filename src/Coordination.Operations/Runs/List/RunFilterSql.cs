@@ -36,6 +36,7 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
             RunCondition.Ids ids => Any(ids.Any, Id),
             RunCondition.Parents parents => Parents(parents.Any),
             RunCondition.Recorded recorded => Recorded(recorded),
+            RunCondition.Labels labels => (Sql)$"run_id IN ({LabelTable.Having(labels.Any)})",
             RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, Parameter)),
             RunCondition.Numbers numbers => Any(numbers.Any, span => Between(numbers.Column, span, Parameter)),
             RunCondition.Durations durations => Any(durations.Any, Duration),

@@ -1400,6 +1400,8 @@ export interface RunDetail {
   fairnessKey: string | null
   /** The locks that the plan names for the whole run. */
   locks: string[] | null
+  /** The labels of the run, including inherited ones and those of joined submissions. */
+  labels: string[] | null
 }
 
 /** One entry of the history. */

@@ -166,6 +166,7 @@ const detail = (more: Partial<RunSummary> = {}): RunDetail => ({
   goodRunId: null,
   priority: null,
   fairnessKey: null,
+  labels: null,
   locks: null,
 })
 const onRun = (tab: ReactNode, path: string, data: unknown, at = '/'): string =>

@@ -243,6 +243,18 @@ const Head = ({ detail }: { detail: RunDetail }) => {
             ['Tenant', <Untrusted text={run.tenant} line />],
             !!detail.priority && detail.priority !== 'normal' && ['Priority', <Untrusted text={detail.priority} line />],
             !!detail.fairnessKey && ['Fairness key', <Untrusted text={detail.fairnessKey} line />],
+            !!detail.labels?.length && [
+              'Labels',
+              <>
+                {detail.labels.map(label => (
+                  <div key={label}>
+                    <Link href={`/runs?q=${encodeURIComponent(`label:"${label}"`)}`}>
+                      <Untrusted text={label} line />
+                    </Link>
+                  </div>
+                ))}
+              </>,
+            ],
             !!detail.locks?.length && ['Locks', <Untrusted text={detail.locks.join(', ')} line />],
             detail.joinedRunId !== null && ['Joined', <Link href={`/runs/${detail.joinedRunId}`}>another run</Link>],
             detail.traceId !== null && ['Trace', <TraceId id={detail.traceId} />],

@@ -1,0 +1,54 @@
+using System.Security.Cryptography;
+using System.Text;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+
+namespace Coordination.Client;
+
+/// <summary>Checks a submission's idempotency key and labels, and turns them into members of its message. Pure.</summary>
+internal static class SubmitRules
+{
+    private const int KeyLength = 200;
+
+    /// <exception cref="ArgumentException">The key or a label is invalid.</exception>
+    public static void Check(SubmitOptions? options)
+    {
+        if (options is not null && (KeyFault(options) ?? LabelFault(options.Labels ?? [])) is { } fault)
+        {
+            throw new ArgumentException(fault, nameof(options));
+        }
+    }
+
+    /// <summary>
+    /// Returns the run id of a key. Stored runs depend on this formula, so it never changes. It includes the team, because a team cannot read another team's run, and
+    /// omits the requester, whose default is the program's name.
+    /// </summary>
+    public static Guid RunIdOf(string tenant, string? teamLogin, string planName, string key)
+    {
+        var id = SHA256.HashData(Encoding.UTF8.GetBytes($"idempotency-key\n{tenant}\n{teamLogin}\n{planName.Length}\n{planName}\n{key}"));
+        // UUID version 8, variant of RFC 9562.
+        id[6] = (byte)((id[6] & 0x0F) | 0x80);
+        id[8] = (byte)((id[8] & 0x3F) | 0x80);
+        return new Guid(id.AsSpan(0, 16), bigEndian: true);
+    }
+
+    public static IReadOnlyList<string>? LabelsOf(SubmitOptions? options) =>
+        options?.Labels is { Count: > 0 } labels ? [.. labels.Select(label => $"{label.Key}={label.Value}")] : null;
+
+    private static string? KeyFault(SubmitOptions options) =>
+        options switch
+        {
+            { IdempotencyKey: null } => null,
+            { RunId: not null } => "Set either RunId or IdempotencyKey: the key determines the run's id.",
+            { IdempotencyKey: var key } when key.Length > KeyLength || string.IsNullOrWhiteSpace(key) =>
+                $"IdempotencyKey must have 1 to {KeyLength} characters and not be blank.",
+            _ => null,
+        };
+
+    private static string? LabelFault(IReadOnlyList<KeyValuePair<string, string>> labels) =>
+        labels.Count > Bounds.Labels
+            ? $"Labels has {labels.Count} entries, and a submission can have at most {Bounds.Labels}."
+            : labels
+                .Select((label, i) => LabelRules.Fault(label.Key, label.Value) is { } fault ? $"Labels[{i}] {fault}." : null)
+                .FirstOrDefault(fault => fault is not null);
+}

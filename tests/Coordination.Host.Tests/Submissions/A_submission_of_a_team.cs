@@ -1,0 +1,66 @@
+using Coordination.Host.CommandLine;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Coordination.Host.Tests.Submissions;
+
+[Trait("needs", "servers")]
+[Collection(OnTheStreet.Name)]
+public sealed class A_submission_of_a_team(Street street)
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Has_the_team_s_own_key_and_labels_that_a_rerun_inherits()
+    {
+        var (blue, customer) = (street.Blue.GetRequiredService<RunClient>(), $"{Guid.NewGuid()}");
+        var plan = Plan.Named("keyed").Step("pay", "red-work", new { cents = "unreadable" });
+        var options = new SubmitOptions { IdempotencyKey = customer, Labels = [new("customer", customer)] };
+
+        var (run, blues) = (await street.Shop.SubmitAsync(plan, options, Cancel), await blue.SubmitAsync(plan, options, Cancel));
+
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe(RunInfo.Failed);
+        (await blue.WaitAsync(blues, Street.Patience, Cancel)).Status.ShouldBe(RunInfo.Failed);
+        (await street.Shop.SubmitAsync(plan, options, Cancel)).ShouldBe(run);
+        var again = (await TypeAsync("runs", "again", $"{run}", "--json")).Json.GetProperty("runId").GetGuid();
+        await street.Shop.WaitAsync(again, Street.Patience, Cancel);
+        (await TypeAsync("runs", "list", "--query", $"label:customer={customer} status:failed", "--json"))
+            .Json.EnumerateArray()
+            .Select(row => row.GetProperty("runId").GetGuid())
+            .ShouldBe([run, blues, again], ignoreOrder: true);
+        // Another test may have started a monitor on this database.
+        var listed = await Typed.RunAsync("runs", "list", "--query", "agent:red-work", "--database", street.Owner);
+        (listed.ExitCode == ExitCode.Ok || listed.All.Contains("Start a monitor", StringComparison.Ordinal)).ShouldBeTrue(listed.All);
+    }
+
+    [Fact]
+    public async Task Reads_what_a_stored_run_lacks_and_its_labels_expire()
+    {
+        var plan = Plan.Named("stored").Step("pay", "red-work", new Street.Parcel(5));
+        var run = await street.Shop.SubmitAsync(plan, new() { Labels = [new("case", "stored")] }, Cancel);
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Missing.ShouldBeEmpty();
+        await using var owner = NpgsqlDataSource.Create(street.Owner);
+
+        // Every release has stored this member in the step's state.
+        await owner.ReadAsync(
+            $$"""
+            UPDATE coordination.run SET steps = '[{"missing":["the rate","the date"],' || substr(steps, 3),
+              accepted_at = accepted_at - interval '401 days' WHERE run_id = '{{run}}'
+            """
+        );
+
+        (await street.Shop.GetAsync(run, Cancel))!.Missing.ShouldBe(["pay: the rate", "pay: the date"]);
+        await owner.ReadAsync($"UPDATE coordination.run SET ended_at = accepted_at WHERE run_id = '{run}'");
+        await street.Host<RunRetention>().SweepAsync(Cancel);
+        (await owner.ReadAsync($"SELECT label FROM coordination.run_label WHERE run_id = '{run}'")).ShouldBeEmpty();
+    }
+
+    private async Task<Typed> TypeAsync(params string[] words)
+    {
+        var typed = await Typed.RunAsync([.. words, "--database", street.Owner]);
+        typed.ExitCode.ShouldBe(ExitCode.Ok, typed.All);
+        return typed;
+    }
+}
