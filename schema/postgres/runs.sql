@@ -183,6 +183,10 @@ FROM coordination.run r CROSS JOIN LATERAL (
 WHERE (SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-')
     OR r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
 
+CREATE OR REPLACE VIEW coordination.own_child_run WITH (security_barrier) AS
+SELECT c.run_id, c.parent_run_id, c.root_run_id FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id
+WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
+
 CREATE OR REPLACE VIEW coordination.own_question WITH (security_barrier) AS
 SELECT r.run_id, c.key AS step_id, (c.value -> 'question')::text AS body
 FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c

@@ -418,6 +418,9 @@ public static class SampleMessages
                 DeadlineMs = 86_400_000,
                 ResumeAfterMs = 3_600_000,
                 PausesLimits = false,
+                Subject = Json("""{"order":"A-17","cents":12500}"""),
+                Assignee = "support",
+                DefaultAnswer = Json("false"),
                 WorkedMs = 1_200,
             }
         );

@@ -306,6 +306,26 @@ public sealed class Street : IAsyncLifetime
                 await services.GetRequiredService<RunClient>().SendAsync(context.RootRunId, "chat", text, null, cancellationToken);
                 return input;
             }
+            if (input.Note is "escalate" or "escalate twice")
+                return await context.CallAsync<Parcel>(
+                    "next",
+                    context.AgentType,
+                    input with
+                    {
+                        Note = input.Note == "escalate" ? "assign" : "escalate",
+                    },
+                    cancellationToken
+                );
+            if (input.Note == "assign")
+            {
+                var question = new PersonQuestion<bool>(Question)
+                {
+                    Subject = new { input.Cents },
+                    Assignee = "adjusters",
+                    Default = (TimeSpan.FromMinutes(5), false),
+                };
+                await context.AskPersonAsync("pay", question, cancellationToken);
+            }
             if (input.Note == "ask")
                 context.Ask<bool>("pay", Question);
             if (context.AgentType == "blue-work")

@@ -16,6 +16,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
     private readonly string rejections = units.Dialect.Table("own_rejection");
+    private readonly RunTreeQueries trees = new(units);
     private readonly KeyedRead<Earlier> earlier = Earlier.Query(units.Dialect);
 
     /// <summary>Returns those of the given runs that have ended or were rejected.</summary>
@@ -191,33 +192,49 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     }
 
     /// <summary>Returns the open questions of one run or of all runs.</summary>
-    public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(Guid? runId, CancellationToken cancellationToken) =>
+        await QuestionsOfAsync(runId is { } id ? [await JoinedRuns.ResolveAsync(units, id, cancellationToken)] : null, cancellationToken);
+
+    /// <summary>Returns the open questions of a run and its descendants.</summary>
+    public async Task<IReadOnlyList<OpenQuestion>> TreeQuestionsAsync(Guid runId, CancellationToken cancellationToken)
     {
-        var open = await PreviewsAsync(await JoinedRuns.ResolveAsync(units, runId, cancellationToken), cancellationToken);
+        runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        return await QuestionsOfAsync(await trees.WithDescendantsAsync(runId, cancellationToken), cancellationToken);
+    }
+
+    private async Task<IReadOnlyList<OpenQuestion>> QuestionsOfAsync(Guid[]? runIds, CancellationToken cancellationToken)
+    {
+        var open = await PreviewsAsync(runIds, cancellationToken);
         if (open.Count == 0)
         {
             return open;
         }
 
-        var asked = await AskedAsync([.. open.Select(one => one.RunId).Distinct()], cancellationToken);
-        return
-        [
-            .. open.Select(one =>
-                asked.GetValueOrDefault((one.RunId, one.StepId, one.QuestionId))?.FullText is { } text ? one with { Question = text } : one
-            ),
-        ];
+        Guid[] asking = [.. open.Select(one => one.RunId).Distinct()];
+        var (asked, roots) = (await AskedAsync(asking, cancellationToken), await trees.RootsAsync(asking, cancellationToken));
+        return [.. open.Select(one => Whole(one, asked.GetValueOrDefault((one.RunId, one.StepId, one.QuestionId))))];
+
+        OpenQuestion Whole(OpenQuestion preview, InputRequired? question) =>
+            preview with
+            {
+                RootRunId = roots.TryGetValue(preview.RunId, out var root) ? root : null,
+                Question = question?.FullText ?? preview.Question,
+                Subject = question?.Subject,
+                Assignee = question?.Assignee,
+                DefaultAnswer = question?.DefaultAnswer,
+            };
     }
 
     /// <summary>Reads the open questions with their text on one line, up to 2,000 characters.</summary>
-    private Task<IReadOnlyList<OpenQuestion>> PreviewsAsync(Guid? runId, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<OpenQuestion>> PreviewsAsync(Guid[]? runIds, CancellationToken cancellationToken) =>
         units.QueryAsync(
             new Statement(
                 $"""
                 SELECT run_id, step_id, question_id, waiting_on, wait_ends_at FROM {sql.Table("coord_v1_steps")}
-                WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {(runId is null ? "" : "AND run_id = @run ")}ORDER BY run_id,
-                  position LIMIT {MostQuestions}
+                WHERE question_id IS NOT NULL AND waiting_on IS NOT NULL {(runIds is null ? "" : "AND " + sql.AnyOf("run_id", "@runs"))}
+                ORDER BY run_id, position LIMIT {MostQuestions}
                 """,
-                [.. runId is { } run ? [("run", run, ColumnKind.Uuid)] : Array.Empty<StatementParameter>()]
+                [.. runIds is not null ? [("runs", runIds, ColumnKind.Uuid)] : Array.Empty<StatementParameter>()]
             ),
             row => new OpenQuestion
             {

@@ -185,6 +185,12 @@ public sealed record InputRequired : IStepMessage
     /// <summary>The most characters that a question may have, in <see cref="FullText"/>.</summary>
     public const int MaxQuestionLength = 32_000;
 
+    /// <summary>The maximum size of <see cref="Subject"/> and of <see cref="DefaultAnswer"/>, in bytes of JSON.</summary>
+    public const int MaxValueBytes = 32 * 1024;
+
+    /// <summary>The maximum length of <see cref="Assignee"/>.</summary>
+    public const int MaxAssigneeLength = 100;
+
     public required Guid RunId { get; init; }
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
@@ -218,6 +224,18 @@ public sealed record InputRequired : IStepMessage
     /// question whose id begins with <c>nondeterminism:</c>. Absent: they keep running. Since 1.3.
     /// </summary>
     public bool? PausesLimits { get; init; }
+
+    /// <summary>The data that the person decides on, up to 32 KB. It is shown with the question. Since 1.3.</summary>
+    public JsonElement? Subject { get; init; }
+
+    /// <summary>Who should answer, up to 100 characters. It routes notifications and filters the inbox, and grants no right. Since 1.3.</summary>
+    public string? Assignee { get; init; }
+
+    /// <summary>
+    /// The answer that the host applies when <see cref="DeadlineMs"/> has passed, up to 32 KB. That time must precede the run's deadline, or the step fails at once.
+    /// Absent: an unanswered question fails its step. Since 1.3.
+    /// </summary>
+    public JsonElement? DefaultAnswer { get; init; }
 
     /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
     public long? WorkedMs { get; init; }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
@@ -162,6 +163,41 @@ internal static class StepRules
         if (message.ResumeAfterMs is { } resume)
         {
             findings.Range("resumeAfterMs", resume, 0, Bounds.DeadlineMs);
+        }
+
+        if (message.Assignee is { } assignee)
+        {
+            findings.Text("assignee", assignee, InputRequired.MaxAssigneeLength);
+        }
+
+        QuestionValue("subject", message.Subject, findings);
+        QuestionValue("defaultAnswer", message.DefaultAnswer, findings);
+        if (message is { DefaultAnswer: not null, DeadlineMs: null })
+        {
+            findings.Fault("defaultAnswer", "requires deadlineMs");
+        }
+
+        // An agent must not give itself an answer that the host acts on.
+        if (
+            message.DefaultAnswer is not null
+            && (
+                message.QuestionId == InputRequired.MoreRunsQuestion
+                || message.QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal)
+            )
+        )
+        {
+            findings.Fault("defaultAnswer", "is not allowed for a question about an effect or about more child runs");
+        }
+    }
+
+    private static void QuestionValue(string path, JsonElement? value, Findings findings)
+    {
+        if (
+            value is { ValueKind: not JsonValueKind.Undefined } json
+            && Encoding.UTF8.GetByteCount(json.GetRawText()) > InputRequired.MaxValueBytes
+        )
+        {
+            findings.Fault(path, $"must have at most {InputRequired.MaxValueBytes} bytes");
         }
     }
 

@@ -102,6 +102,18 @@ internal static class RunPrinter
             output.Line($"question     {step.QuestionId} of step {step.StepId}");
             output.Line(Harmless.Quoted(text));
         }
+        if (QuestionValue.TextOf(step.QuestionSubject) is { } subject)
+        {
+            output.Line("subject");
+            output.Line(Harmless.Quoted(subject));
+        }
+        if (step.Assignee is { } assignee)
+            output.Line($"assignee     {assignee.ReplaceLineEndings(" ")}");
+        if (QuestionValue.TextOf(step.DefaultAnswer) is { } answer)
+        {
+            output.Line($"default      applies at {Output.When(step.QuestionEndsAt)}");
+            output.Line(Harmless.Quoted(answer));
+        }
         output.Line($"to answer    {new QuestionRow(runId, step.StepId, step.QuestionId!).Command}");
     }
 

@@ -67,6 +67,14 @@ internal sealed record StepRow
 
     /// <summary>The whole text of that question.</summary>
     public string? Question { get; init; }
+
+    /// <summary>The data that the person decides on.</summary>
+    public JsonElement? QuestionSubject { get; init; }
+    public string? Assignee { get; init; }
+
+    /// <summary>The answer that applies at <see cref="QuestionEndsAt"/>.</summary>
+    public JsonElement? DefaultAnswer { get; init; }
+    public DateTimeOffset? QuestionEndsAt { get; init; }
     public int? Percent { get; init; }
     public string? Note { get; init; }
     public required bool InDoubt { get; init; }

@@ -62,10 +62,16 @@ internal static class RunsCommand
             steps =
             [
                 .. steps.Select(step =>
-                    step with
-                    {
-                        Question = asked.FirstOrDefault(one => one.StepId == step.StepId && one.QuestionId == step.QuestionId)?.Question,
-                    }
+                    asked.FirstOrDefault(one => one.StepId == step.StepId && one.QuestionId == step.QuestionId) is { } open
+                        ? step with
+                        {
+                            Question = open.Question,
+                            QuestionSubject = open.Subject,
+                            Assignee = open.Assignee,
+                            DefaultAnswer = open.DefaultAnswer,
+                            QuestionEndsAt = open.EndsAt,
+                        }
+                        : step
                 ),
             ];
         }

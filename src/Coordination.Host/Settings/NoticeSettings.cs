@@ -24,14 +24,16 @@ internal sealed class NoticeSettings
         options.PageAddress = Uri.TryCreate(PageAddress, UriKind.Absolute, out var page) ? page : null;
         foreach (var receiver in Line)
         {
-            options.Line.Add(
-                new NoticeReceiver
-                {
-                    Name = receiver.Name,
-                    Url = Uri.TryCreate(receiver.Url, UriKind.Absolute, out var url) ? url : null,
-                    Secret = receiver.ReadSecret(out _) ?? "",
-                }
-            );
+            var added = new NoticeReceiver
+            {
+                Name = receiver.Name,
+                Url = Uri.TryCreate(receiver.Url, UriKind.Absolute, out var url) ? url : null,
+                Secret = receiver.ReadSecret(out _) ?? "",
+            };
+            receiver.Assignees.ForEach(added.Assignees.Add);
+            receiver.Teams.ForEach(added.Teams.Add);
+            receiver.Kinds.ForEach(added.Kinds.Add);
+            options.Line.Add(added);
         }
     }
 
@@ -61,6 +63,15 @@ internal sealed class ReceiverSettings
 
     /// <summary>A file with the signing secret, or with two during a rotation.</summary>
     public string? SecretFile { get; set; }
+
+    /// <inheritdoc cref="NoticeReceiver.Assignees"/>
+    public List<string> Assignees { get; } = [];
+
+    /// <inheritdoc cref="NoticeReceiver.Teams"/>
+    public List<string> Teams { get; } = [];
+
+    /// <inheritdoc cref="NoticeReceiver.Kinds"/>
+    public List<string> Kinds { get; } = [];
 
     /// <summary>Returns null if the file is missing, unreadable or too large.</summary>
     public string? ReadSecret(out string cause)

@@ -143,7 +143,13 @@ internal static class SettingsReader
         var notices = $"{SettingNames.Monitor}:{nameof(MonitorSettings.Notices)}";
         Section<NoticeSettings>(configuration, notices, problems);
         foreach (var receiver in configuration.GetSection($"{notices}:{nameof(NoticeSettings.Line)}").GetChildren())
+        {
             Section<ReceiverSettings>(configuration, receiver.Path, problems);
+            // The binder ignores a list that is given as one value, and the receiver would get everything.
+            string[] filters = [nameof(ReceiverSettings.Assignees), nameof(ReceiverSettings.Teams), nameof(ReceiverSettings.Kinds)];
+            foreach (var filter in filters.Select(receiver.GetSection).Where(filter => !string.IsNullOrEmpty(filter.Value)))
+                problems.Add($"{filter.Path} is a list: set {filter.Path}:0, {filter.Path}:1 and so on.");
+        }
         var settings = new MonitorSettings();
         try
         {

@@ -74,7 +74,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
                     new RunQuestion(
                         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(asked.Subject)), 0, 12),
                         open.StepId,
-                        open.Question,
+                        open.Subject is null ? open.Question : $"{open.Question}\n\n{QuestionValue.TextOf(open.Subject)}",
                         asked
                     )
                 );

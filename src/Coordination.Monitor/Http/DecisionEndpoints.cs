@@ -7,8 +7,12 @@ internal static class DecisionEndpoints
     {
         api.MapGet(
                 "/decisions",
-                async (HttpContext context, DecisionReads decisions, CancellationToken ct) =>
-                    Answer.Of(await decisions.GetAsync(Admission.Of(context).Tenants, ct))
+                async (HttpContext context, DecisionReads decisions, string? assignee, CancellationToken ct) =>
+                    Answer.Of(
+                        string.IsNullOrEmpty(assignee)
+                            ? await decisions.GetAsync(Admission.Of(context).Tenants, ct)
+                            : await decisions.AssignedAsync(assignee, Admission.Of(context).Tenants, ct)
+                    )
             )
             .StaysWithinTenants();
         api.MapGet(

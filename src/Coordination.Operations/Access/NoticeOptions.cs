@@ -5,7 +5,7 @@ public sealed class NoticeOptions
 {
     private const int MostInLine = 10;
 
-    /// <summary>The receivers in escalation order, at most 10. Each is notified <see cref="NextAfter"/> later than the one before. Empty turns notifications off.</summary>
+    /// <summary>The receivers in escalation order, at most 10. Of those whose filters match an item, each is notified <see cref="NextAfter"/> later than the one before. Empty turns notifications off.</summary>
     public IList<NoticeReceiver> Line { get; } = [];
 
     /// <summary>How long an item must need attention before the first receiver is notified. Up to 1 day.</summary>
@@ -51,6 +51,10 @@ public sealed class NoticeReceiver
 {
     private const string Prefix = "whsec_";
 
+    /// <summary>The values of <c>data.kind</c> in a notification.</summary>
+    internal static readonly string[] KnownKinds =
+        "question ballot effect stuck dead-letters agent outbox failed-runs breaker lock budget spend".Split(' ');
+
     /// <summary>The name that the monitor's page and the log show.</summary>
     public string Name { get; set; } = "";
 
@@ -62,6 +66,15 @@ public sealed class NoticeReceiver
     /// white space. Each request then has a signature for each.
     /// </summary>
     public string Secret { get; set; } = "";
+
+    /// <summary>If not empty, the receiver gets only the questions for these assignees.</summary>
+    public IList<string> Assignees { get; } = [];
+
+    /// <summary>If not empty, the receiver gets only items about these teams. An agent type that no team runs counts under its registered owner.</summary>
+    public IList<string> Teams { get; } = [];
+
+    /// <summary>If not empty, the receiver gets only items of these kinds, such as <c>question</c> or <c>effect</c>.</summary>
+    public IList<string> Kinds { get; } = [];
 
     /// <summary>The signing keys; empty if any secret is invalid.</summary>
     internal IReadOnlyList<byte[]> Keys
@@ -91,6 +104,12 @@ public sealed class NoticeReceiver
             yield return $"NoticeReceiver.Url of \"{Name}\": expected an address such as https://HOST/hooks/coordination, without a user in it.";
         else if (Url.Scheme == "http" && !Url.IsLoopback)
             yield return $"NoticeReceiver.Url of \"{Name}\": it must use https, unless it is on this machine.";
+        foreach (var kind in Kinds.Except(KnownKinds, StringComparer.Ordinal))
+            yield return $"NoticeReceiver.Kinds of \"{Name}\" has \"{kind}\": expected one of {string.Join(", ", KnownKinds)}.";
+        if (Assignees.Concat(Teams).Any(string.IsNullOrWhiteSpace))
+            yield return $"NoticeReceiver.Assignees or Teams of \"{Name}\" has an empty name.";
+        if (Assignees.Count > 0 && Kinds.Any(kind => kind != "question"))
+            yield return $"NoticeReceiver \"{Name}\" has Assignees and Kinds other than question, but only questions have an assignee. Use two receivers.";
         // Never the secret itself: this text is written to logs.
         if (Keys.Count == 0)
             yield return $"NoticeReceiver.Secret of \"{Name}\": expected {Prefix} and 24 to 64 bytes in Base64, such as the output of \"echo {Prefix}$(openssl rand -base64 32)\".";

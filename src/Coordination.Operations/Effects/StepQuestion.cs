@@ -13,6 +13,14 @@ internal sealed record StepQuestion(string Subject, string QuestionId, JsonEleme
     internal static readonly Sql Body =
         $"(SELECT p.body FROM coordination.coord_v1_payloads p WHERE p.run_id = s.run_id AND p.step_id = s.step_id AND p.kind = 'question' LIMIT 1)";
 
+    /// <summary>An expression for the assignee of that question.</summary>
+    internal static readonly Sql Assignee =
+        $"({Sql.Of(dialect => dialect.IsSqlite ? "(" : "CAST(")}{Body}{Sql.Of(dialect => dialect.IsSqlite ? ")" : " AS json)")} ->> 'assignee')";
+
+    /// <summary>A condition that the row <c>m</c> of <c>monitor_run</c> has a question for this assignee.</summary>
+    internal static Sql RunAsks(string assignee) =>
+        $"EXISTS (SELECT 1 FROM coordination.coord_v1_steps s WHERE s.run_id = m.run_id AND s.question_id IS NOT NULL AND {Assignee} = {assignee})";
+
     /// <summary>Returns null if the step has no open question.</summary>
     public static Task<StepQuestion?> OfAsync(Reads reads, Guid run, string step, CancellationToken cancellationToken) =>
         reads.FindAsync(

@@ -62,7 +62,7 @@ internal static class AttentionList
         Urgency.Order(
             [
                 .. Some(Ballots(now), "/consensus?status=people", "ballot waits for people", "ballots wait for people"),
-                .. Some(Questions(now), "/decisions", "question of an agent waits for an answer", "questions of agents wait for an answer"),
+                .. SomeQuestions(Questions(now.Questions)),
                 .. Some(
                     [.. now.SpendAlerts.Where(alert => alert.Hold is not null).Select(Of)],
                     "/decisions",
@@ -114,9 +114,13 @@ internal static class AttentionList
         )
         {
             Topic = alert.Id,
+            AgentType = alert.AgentType,
         };
 
-    private static List<Attention> Some(List<Attention> all, string more, string one, string many)
+    public static List<Attention> SomeQuestions(List<Attention> all, string topic = "more") =>
+        Some(all, "/decisions", "question of an agent waits for an answer", "questions of agents wait for an answer", topic);
+
+    private static List<Attention> Some(List<Attention> all, string more, string one, string many, string topic = "more")
     {
         var shown = all.Take(MostOfOneKind).ToList();
         if (all.Count > MostOfOneKind)
@@ -132,7 +136,7 @@ internal static class AttentionList
                     Until = rest.Min(item => item.Until),
                     Href = more,
                     Count = count,
-                    Topic = "more",
+                    Topic = topic,
                 }
             );
         }
@@ -178,17 +182,17 @@ internal static class AttentionList
             1
         );
 
-    private static List<Attention> Questions(Situation now) =>
+    public static List<Attention> Questions(IEnumerable<OpenQuestion> questions) =>
         [
-            .. now
-                .Questions.GroupBy(question => (question.RunName, question.StepId, question.AgentType))
+            .. questions
+                .GroupBy(question => (question.RunName, question.StepId, question.AgentType, question.Assignee))
                 .Select(group => group.ToList())
                 .Select(group =>
                     group is [var only]
                         ? Question(only)
                         : Question(group[0]) with
                         {
-                            Title = $"{group.Count} questions of {group[0].AgentType} wait for an answer",
+                            Title = $"{group.Count} questions of {group[0].AgentType} wait for {group[0].Assignee ?? "an answer"}",
                             Detail = $"{group[0].RunName}, step {group[0].StepId}",
                             Since = group.Min(question => question.Since),
                             Until = group.Min(question => question.EndsAt),
@@ -201,15 +205,19 @@ internal static class AttentionList
         new(
             AttentionKind.Question,
             "vote",
-            $"{question.AgentType} asks a person",
+            $"{question.AgentType} asks {question.Assignee ?? "a person"}",
             $"{question.RunName}, step {question.StepId}{(question.What is { } what ? $": {what}" : "")}",
             question.Since,
             question.EndsAt,
-            $"/decisions?open={Uri.EscapeDataString($"question:{question.RunId}:{question.StepId}")}",
+            $"/decisions?open={Uri.EscapeDataString($"question:{question.RunId}:{question.StepId}")}"
+                + (question.Assignee is null ? "" : $"&assignee={Uri.EscapeDataString(question.Assignee)}"),
             1
         )
         {
-            Topic = $"{question.RunName} {question.StepId} {question.AgentType}",
+            Topic =
+                $"{question.RunName} {question.StepId} {question.AgentType}" + (question.Assignee is null ? "" : $" {question.Assignee}"),
+            Assignee = question.Assignee,
+            AgentType = question.AgentType,
         };
 
     private static IEnumerable<Attention> Doubts(Situation now)
@@ -289,7 +297,10 @@ internal static class AttentionList
             null,
             $"/agents/{Uri.EscapeDataString(type.AgentType)}",
             type.Waiting
-        );
+        )
+        {
+            AgentType = type.AgentType,
+        };
 
     private static Attention Unknown(UnknownAgent one) =>
         new(
@@ -306,6 +317,7 @@ internal static class AttentionList
         )
         {
             Topic = $"unknown {one.AgentType}",
+            AgentType = one.AgentType,
         };
 
     /// <summary>Workers of the agent are alive, and none of them knows the contract, or none has gone on with the definition for long.</summary>
@@ -330,6 +342,7 @@ internal static class AttentionList
         )
         {
             Topic = $"{wait.AgentType} {wait.Needs}",
+            AgentType = wait.AgentType,
         };
 
     private static Attention Deaf(DeafReceiver one) =>

@@ -36,5 +36,7 @@ internal static class BreakerAttention
         )
         {
             Topic = $"{backend.Team} {breaker.Signal} {breaker.OpenedAt.UtcTicks} {breaker.AgentType}\n{backend.Name}",
+            Team = backend.Team,
+            AgentType = breaker.AgentType,
         };
 }

@@ -27,6 +27,14 @@ internal sealed class DecisionReads
     public Task<OpenDecisions> GetAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken) =>
         tenants is null ? shared.GetAsync(cancellationToken) : ReadAsync(tenants, cancellationToken);
 
+    /// <summary>Returns only the questions for one assignee.</summary>
+    public async Task<OpenDecisions> AssignedAsync(string assignee, IReadOnlySet<string>? tenants, CancellationToken cancellationToken)
+    {
+        var questions = await QuestionsAsync(tenants, assignee, cancellationToken);
+        var own = questions.Where(one => one.Question?.Assignee == assignee);
+        return await PageAsync(DecisionRules.Order(own, time.GetUtcNow()), cancellationToken);
+    }
+
     private async Task<OpenDecisions> ReadAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
@@ -34,7 +42,7 @@ internal sealed class DecisionReads
         var alerts = tenants is null ? await spend.AlertsAsync(cancellationToken) : [];
         var all = DecisionRules.Order(
             [
-                .. await QuestionsAsync(tenants, cancellationToken),
+                .. await QuestionsAsync(tenants, assignee: null, cancellationToken),
                 .. alerts.Where(alert => alert.Hold is not null).Select(alert => Of(alert)),
                 .. (await effects.PageAsync("indoubt", null, null, null, MaxOfOneKind, cancellationToken, tenants))
                     .Rows.Where(effect => effect.QuestionId is not null)
@@ -45,6 +53,11 @@ internal sealed class DecisionReads
             ],
             now
         );
+        return await PageAsync(all, cancellationToken);
+    }
+
+    private async Task<OpenDecisions> PageAsync(IReadOnlyList<OpenDecision> all, CancellationToken cancellationToken)
+    {
         var shown = all.Take(MaxShown).ToList();
         var runs = await RunsAsync([.. shown.Select(one => one.RunId).OfType<Guid>().Distinct()], cancellationToken);
         return new OpenDecisions(
@@ -63,14 +76,19 @@ internal sealed class DecisionReads
         );
     }
 
-    private Task<IReadOnlyList<OpenDecision>> QuestionsAsync(IReadOnlySet<string>? tenants, CancellationToken cancellationToken)
+    private Task<IReadOnlyList<OpenDecision>> QuestionsAsync(
+        IReadOnlySet<string>? tenants,
+        string? assignee,
+        CancellationToken cancellationToken
+    )
     {
         var where = Conditions.Where([$"questions > 0", Conditions.Tenants(tenants)]);
+        var assigned = assignee is null ? Sql.Empty : (Sql)$" AND {StepQuestion.RunAsks(assignee)}";
         const string AboutEffect = InputRequired.EffectQuestion + "%";
         return reads.QueryAsync(
             $"""
             SELECT s.run_id, r.name, s.step_id, s.agent_type, s.question_id, s.wait_ends_at, r.updated_at, {StepQuestion.Body} AS question, s.attempt
-            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run{where} ORDER BY run_id LIMIT {QuestionLimit}) r
+            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run m{where}{assigned} ORDER BY run_id LIMIT {QuestionLimit}) r
             JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
             WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE {AboutEffect}
             """,

@@ -62,9 +62,17 @@ internal static class DecisionRules
                 .ThenBy(one => one.Id, StringComparer.Ordinal),
         ];
 
-    /// <summary>Questions of the same step of runs of the same name, whose answers have the same shape. Numbers in them may differ.</summary>
+    /// <summary>Questions of the same step of runs of the same name, whose answers have the same shape. Numbers in their texts may differ, but not their subjects, which a batch does not show.</summary>
     public static string AlikeOf(string runName, string stepId, QuestionView question) =>
-        Join(Question, runName, stepId, AlikeText.ForDecision(question.Text), question.Schema?.GetRawText() ?? "");
+        Join(
+            Question,
+            runName,
+            stepId,
+            AlikeText.ForDecision(question.Text),
+            question.Schema?.GetRawText() ?? "",
+            question.Subject ?? "",
+            question.Assignee ?? ""
+        );
 
     public static string AlikeOf(EffectView effect) => Join(Effect, effect.RunName, effect.StepId, effect.Tool, effect.ResultExample ?? "");
 

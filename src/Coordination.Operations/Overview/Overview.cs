@@ -80,6 +80,15 @@ public sealed record Attention(
         get => $"{Kind} {topic ?? Href}";
         init => topic = value;
     }
+
+    /// <summary>Of a question: who should answer it.</summary>
+    internal string? Assignee { get; init; }
+
+    /// <summary>The agent type that it is about, if it is about one.</summary>
+    internal string? AgentType { get; init; }
+
+    /// <summary>The team that it concerns. Only notifications need it.</summary>
+    internal string? Team { get; init; }
 }
 
 /// <summary>What can need a person.</summary>

@@ -77,6 +77,38 @@ internal sealed class OverviewReads
         ];
     }
 
+    /// <summary>The same items with their teams. Neither the page's limits nor the questions for others hide a receiver's questions.</summary>
+    public async Task<IReadOnlyList<Attention>> RoutedAsync(
+        IEnumerable<string> assignees,
+        IReadOnlyList<Team> teams,
+        CancellationToken cancellationToken
+    )
+    {
+        var (now, _, _) = await situation.GetAsync(cancellationToken);
+        var questions = now.Questions.ToList();
+        foreach (var assignee in assignees.Distinct(StringComparer.Ordinal))
+            questions.AddRange(await runs.QuestionsAsync(assignee, cancellationToken));
+        var others = (await AttentionAsync(cancellationToken)).Where(item => item.Kind != AttentionKind.Question);
+        return
+        [
+            .. AttentionList
+                .Questions(questions.DistinctBy(question => (question.RunId, question.StepId)))
+                .Select(WithTeam)
+                .GroupBy(item => (item.Assignee, item.Team))
+                .SelectMany(route => AttentionList.SomeQuestions([.. route], $"more {route.Key.Assignee} {route.Key.Team}".TrimEnd())),
+            .. others.Select(WithTeam),
+        ];
+
+        Attention WithTeam(Attention item) =>
+            item with
+            {
+                Team =
+                    item.Team
+                    ?? teams.FirstOrDefault(team => team.Agents.Contains(item.AgentType))?.Name
+                    ?? now.Agents.FirstOrDefault(type => type.AgentType == item.AgentType)?.Owner,
+            };
+    }
+
     public async Task<NavCounts> NavAsync(CancellationToken cancellationToken) => (await situation.GetAsync(cancellationToken)).Nav;
 
     private async Task<Overview> ReadAsync(CancellationToken cancellationToken)
@@ -102,7 +134,7 @@ internal sealed class OverviewReads
         {
             At = at,
             Ballots = (await ballots.PageAsync("people", null, null, MaxBallots, cancellationToken)).Rows,
-            Questions = await runs.QuestionsAsync(cancellationToken),
+            Questions = await runs.QuestionsAsync(assignee: null, cancellationToken),
             Doubts = await DoubtsAsync(cancellationToken),
             Stuck = await runs.StuckAsync(cancellationToken),
             Letters = await letters.GetAsync(cancellationToken),

@@ -33,12 +33,14 @@ internal sealed class RunFigures(Reads reads)
             : (rows.Count, rows.Min(row => row.At), rows is [var only] ? only.Run : null, rows[0].Why);
     }
 
-    /// <summary>Lists the open questions of the first 200 runs that have any, except those about effects.</summary>
-    public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(CancellationToken cancellationToken) =>
-        await reads.QueryAsync(
+    /// <summary>Lists the open questions of the first 200 runs that have any, except those about effects. With an assignee, only runs that ask this one count.</summary>
+    public async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(string? assignee, CancellationToken cancellationToken)
+    {
+        var assigned = assignee is null ? Sql.Empty : (Sql)$"AND {StepQuestion.RunAsks(assignee)}";
+        return await reads.QueryAsync(
             $"""
-            SELECT s.run_id, r.name, s.step_id, s.agent_type, s.waiting_on, s.wait_ends_at, r.updated_at
-            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run WHERE questions > 0 ORDER BY run_id LIMIT 200) r
+            SELECT s.run_id, r.name, s.step_id, s.agent_type, s.waiting_on, s.wait_ends_at, r.updated_at, {StepQuestion.Assignee} AS assignee
+            FROM (SELECT run_id, name, updated_at FROM coordination.monitor_run m WHERE questions > 0 {assigned} ORDER BY run_id LIMIT 200) r
             JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
             WHERE s.question_id IS NOT NULL AND s.question_id NOT LIKE {AboutEffect}
             """,
@@ -49,10 +51,12 @@ internal sealed class RunFigures(Reads reads)
                 row.Text("agent_type"),
                 row.TextOrNull("waiting_on"),
                 row.TimeOrNull("wait_ends_at"),
-                row.Time("updated_at")
+                row.Time("updated_at"),
+                row.TextOrNull("assignee")
             ),
             cancellationToken
         );
+    }
 
     /// <summary>Counts the runs that failed or expired since a time.</summary>
     public async Task<(int Count, DateTimeOffset? First)> FailedAsync(DateTimeOffset since, CancellationToken cancellationToken) =>
@@ -149,5 +153,6 @@ internal sealed record OpenQuestion(
     string AgentType,
     string? What,
     DateTimeOffset? EndsAt,
-    DateTimeOffset Since
+    DateTimeOffset Since,
+    string? Assignee = null
 );

@@ -21,6 +21,7 @@ internal static class Questions
     {
         string? Member(string name) =>
             question.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+        string? Value(string name) => question.TryGetProperty(name, out var value) ? QuestionValue.TextOf(value) : null;
         var (text, id) = (Member("fullText") ?? Member("question") ?? "", Member("questionId") ?? "");
         // What is asked about an effect is answered by a verdict, in words of its own.
         var isOfEffect = EffectOf(id) is not null;
@@ -34,6 +35,9 @@ internal static class Questions
         )
         {
             Schema = FormSchema.Of(schema),
+            Subject = Value("subject"),
+            Assignee = Member("assignee"),
+            DefaultAnswer = Value("defaultAnswer"),
         };
     }
 

@@ -11,7 +11,7 @@ namespace Coordination.Operations;
 internal static class TableRights
 {
     /// <summary>Raise this with every change of <see cref="All"/>: <c>migrate</c> renews the teams that have a lower revision.</summary>
-    public const int Revision = 2;
+    public const int Revision = 3;
 
     private const string Own = "written_by = CAST(SESSION_USER AS text)";
 
@@ -41,6 +41,7 @@ internal static class TableRights
         new("own_ballot_rejection", "SELECT"),
         new("coord_v1_steps", "SELECT") { ForPeople = true },
         new("own_question", "SELECT") { ForPeople = true },
+        new("own_child_run", "SELECT") { ForPeople = true },
         new("own_ballot_record", "SELECT") { ForPeople = true },
         new("coord_v1_agents", "SELECT (agent_type)"),
         // A program checks whether the tables that it needs exist.

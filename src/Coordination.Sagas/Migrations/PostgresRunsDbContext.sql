@@ -926,3 +926,12 @@ FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_
 
 INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
 VALUES ('20261231050000_Labels', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+
+CREATE VIEW coordination.own_child_run WITH (security_barrier) AS
+SELECT c.run_id, c.parent_run_id, c.root_run_id FROM coordination.run_child c JOIN coordination.run r ON r.run_id = c.run_id
+WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people);
+
+INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
+VALUES ('20261231050700_ChildRunsForPeople', '10.0.15');

@@ -27,6 +27,10 @@ internal sealed partial class RunTurn
         {
             Fail(step.Id, ReasonCode.LivelockStopped, $"asked more than {context.Limits.MaxQuestions} questions", incidentId: null);
         }
+        else if (carried is null && DefaultProblem(question) is { } problem)
+        {
+            Fail(step.Id, ReasonCode.ContractInvalid, Text.Bounded(problem, 500), incidentId: null);
+        }
         else
         {
             if (isHold && question is { PausesLimits: true, ResumeAfterMs: { } interval })
@@ -58,40 +62,82 @@ internal sealed partial class RunTurn
     public void InputAnswered(InputAnswered answer)
     {
         var step = At(answer.StepId);
-        var bytes = JsonSize.Of(answer.Answer);
-        var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
-        // An answer to an id that was asked again replaces the earlier one.
-        var added = bytes - (answers.TryGetValue(answer.QuestionId, out var earlier) ? JsonSize.Of(earlier) : 0);
-        var isTooLarge =
-            StoredBytes + added > context.Limits.MaxStoredBytes
-            || answers.Values.Sum(a => JsonSize.Of(a)) + added > context.Limits.MaxAnswerBytes;
-        var problem = isTooLarge
-            ? $"The answer of {bytes} bytes exceeds the run's storage limit."
-            : AnswerCheck.Mismatch(step.Question!, answer.Answer);
-        if (problem is not null)
+        if (AnswerProblem(step, answer.Answer) is not { } problem)
         {
-            Refuse(ReasonCode.ContractInvalid, $"{problem} The question stays open.");
-            Record(
-                HistoryEvents.AnswerRefused,
-                step.Id,
-                step.Attempt,
-                [("question", answer.QuestionId), ("by", answer.AnsweredBy), ("reason", ReasonCode.ContractInvalid), ("detail", problem)]
-            );
+            Accept(step, answer.Answer, ("by", answer.AnsweredBy));
             return;
         }
+        Refuse(ReasonCode.ContractInvalid, $"{problem} The question stays open.");
+        Record(
+            HistoryEvents.AnswerRefused,
+            step.Id,
+            step.Attempt,
+            [("question", answer.QuestionId), ("by", answer.AnsweredBy), ("reason", ReasonCode.ContractInvalid), ("detail", problem)]
+        );
+    }
+
+    /// <summary>Says why the default of a new question could never apply; null if it can, or if there is none.</summary>
+    private string? DefaultProblem(InputRequired question)
+    {
+        if (question is not { DefaultAnswer: { } answer, DeadlineMs: { } ms })
+            return null;
+        var due = context.Now + Milliseconds(ms);
+        var what = $"the default answer of question '{question.QuestionId}'";
+        return due >= run.DeadlineAt
+                ? $"{what} would apply at {due:u}, but the run's deadline is {run.DeadlineAt:u}: shorten the default's time, or give the run a later deadline"
+            : AnswerCheck.Mismatch(question, answer) is { } mismatch ? $"{what} does not fit its schema: {mismatch}"
+            : null;
+    }
+
+    /// <summary>The question's timer also fires at the hold limit of a lock, which is no reason to answer early.</summary>
+    private static bool IsDefaultDue(StepState step) =>
+        step.Question?.DefaultAnswer is not null && !(step.QuestionEndsAt > step.WaitEndsAt);
+
+    /// <summary>The run takes timers and answers one at a time, so either the default or a person's answer counts.</summary>
+    private void ApplyDefault(StepState step)
+    {
+        var answer = step.Question!.DefaultAnswer!.Value;
+        if (AnswerProblem(step, answer) is not { } problem)
+        {
+            Accept(step, answer, ("default", "true"));
+            return;
+        }
+        Fail(step.Id, ReasonCode.ContractInvalid, $"the default answer was refused: {problem}", incidentId: null);
+        Advance();
+    }
+
+    private string? AnswerProblem(StepState step, JsonElement answer)
+    {
+        var added = BytesAdded(step, answer);
+        return
+            StoredBytes + added > context.Limits.MaxStoredBytes
+            || (step.Answers?.Values.Sum(a => JsonSize.Of(a)) ?? 0) + added > context.Limits.MaxAnswerBytes
+            ? $"The answer of {JsonSize.Of(answer)} bytes exceeds the run's storage limit."
+            : AnswerCheck.Mismatch(step.Question!, answer);
+    }
+
+    // An answer to an id that was asked again replaces the earlier one.
+    private static int BytesAdded(StepState step, JsonElement answer) =>
+        JsonSize.Of(answer)
+        - (step.Answers is { } answers && answers.TryGetValue(step.QuestionId!, out var earlier) ? JsonSize.Of(earlier) : 0);
+
+    private void Accept(StepState step, JsonElement answer, (string Name, string? Value) source)
+    {
+        var id = step.QuestionId!;
+        var answers = step.Answers ?? ImmutableSortedDictionary.Create<string, JsonElement>(StringComparer.Ordinal);
         Update(
             step.Id,
             s =>
                 s with
                 {
-                    Answers = answers.SetItem(answer.QuestionId, answer.Answer),
-                    StoredBytes = s.StoredBytes + added,
+                    Answers = answers.SetItem(id, answer),
+                    StoredBytes = s.StoredBytes + BytesAdded(step, answer),
                     Question = null,
                     // The answer resolves the effect. If the step is still in doubt, its worker reports that again.
-                    InDoubt = s.InDoubt && !IsDoubt(answer.QuestionId),
+                    InDoubt = s.InDoubt && !IsDoubt(id),
                 }
         );
-        Record(HistoryEvents.QuestionAnswered, step.Id, step.Attempt, [("question", answer.QuestionId), ("by", answer.AnsweredBy)]);
+        Record(HistoryEvents.QuestionAnswered, step.Id, step.Attempt, [("question", id), source]);
         if (step.Status == StepStatus.InputWait)
             Dispatch(step.Id);
         Advance();

@@ -179,6 +179,9 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             case RunTimerKind.Question when At(due.StepId!).ResumesAt is not null:
                 ResumeWithOpenQuestion(due.StepId!);
                 break;
+            case RunTimerKind.Question when IsDefaultDue(At(due.StepId!)):
+                ApplyDefault(At(due.StepId!));
+                break;
             case RunTimerKind.Question:
                 Fail(due.StepId!, ReasonCode.DeadlineExceeded, "the question was not answered in time", incidentId: null);
                 Advance();

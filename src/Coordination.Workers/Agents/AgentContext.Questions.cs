@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Coordination.Workers;
 
 // Questions to people.
@@ -5,6 +7,7 @@ public abstract partial class AgentContext
 {
     /// <summary>The same as <see cref="AskPerson{T}"/>.</summary>
     /// <inheritdoc cref="AskPerson{T}"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public T Ask<T>(string questionId, string question, TimeSpan? openFor = null) => AskPerson<T>(questionId, question, openFor);
 
     /// <summary>
@@ -23,23 +26,74 @@ public abstract partial class AgentContext
     {
         CheckQuestion(questionId, question);
         return SessionIfAny is { Legacy: null, Scheduler: var scheduler }
-            ? Questions.AskBlocking<T>(scheduler, questionId, question, openFor)
-            : Questions.Ask<T>(questionId, question, openFor);
+            ? Questions.AskBlocking<T>(scheduler, questionId, question, new(openFor))
+            : Questions.Ask<T>(questionId, question, new(openFor));
     }
 
     /// <summary>
-    /// Waits durably for a person's answer, which covers only the text that the person saw. The question is one wait
+    /// Waits durably for a person's answer, which covers only the text and the subject that the person saw. The question is one wait
     /// among others: parallel branches go on, and <see cref="WithTimeoutAsync"/> can withdraw it.
     /// </summary>
     /// <param name="questionId">Names the question within the step, 1 to 100 characters. The id that people answer may have a suffix.</param>
     /// <param name="question">The question.</param>
     /// <param name="cancellationToken">Withdraws the question.</param>
-    /// <exception cref="PermanentFailure">The question is too long.</exception>
+    /// <exception cref="ArgumentException">The assignee, the default or the reminder is invalid.</exception>
+    /// <exception cref="PermanentFailure">The text, the subject or the default answer is too large.</exception>
     public Task<T> AskPersonAsync<T>(string questionId, PersonQuestion<T> question, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(question);
         CheckQuestion(questionId, question.Text);
-        return Questions.AskAsync<T>(questionId, question.Text, openFor: null, cancellationToken);
+        var terms = QuestionTerms.Of(question);
+        if (question.Reminder is not { } reminder)
+        {
+            return AskAsync(cancellationToken);
+        }
+
+        if (Session.Legacy is null)
+        {
+            return AskAndRemindAsync(AskAsync, reminder.After, reminder.Send, cancellationToken);
+        }
+
+        Session.Scheduler.Settings.ReportDivergence(
+            $"The question '{questionId}' gets no reminder, because an earlier release began its step."
+        );
+        return AskAsync(cancellationToken);
+
+        Task<T> AskAsync(CancellationToken token) => Questions.AskAsync<T>(questionId, question.Text, terms, token);
+    }
+
+    /// <summary>Unlike a timeout, the reminder leaves the question open, so that it keeps its id and the time of its default.</summary>
+    private async Task<T> AskAndRemindAsync<T>(
+        Func<CancellationToken, Task<T>> ask,
+        TimeSpan after,
+        Func<CancellationToken, Task> remind,
+        CancellationToken cancellationToken
+    )
+    {
+        using var waits = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            var (answer, due) = (ask(waits.Token), StartSleepAsync(after, isTimeLimit: true, waits.Token));
+            if (await Task.WhenAny(answer, due) == due && due.IsCompletedSuccessfully)
+            {
+                await remind(cancellationToken);
+            }
+
+            return await answer;
+        }
+        finally
+        {
+            CancelUnlessSuspended();
+        }
+
+        // Synchronous, because a hop to another thread would be an await that the history does not record.
+        void CancelUnlessSuspended()
+        {
+            if (!Suspension.BlocksCaller)
+            {
+                waits.Cancel();
+            }
+        }
     }
 
     private static void CheckQuestion(string questionId, string question)

@@ -2,7 +2,7 @@ namespace Coordination.Workers;
 
 public abstract partial class AgentContext
 {
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(366);
+    internal static readonly TimeSpan LongestSleep = TimeSpan.FromDays(366);
 
     /// <summary>
     /// Sleeps durably. The step is suspended: it releases its slot, uses up no attempt, survives restarts, and runs again from its first line when the

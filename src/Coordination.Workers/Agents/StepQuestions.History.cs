@@ -8,11 +8,11 @@ internal sealed partial class StepQuestions
     /// <summary>The hash under which the history has each text that this execution has asked. The scheduler's lock guards it.</summary>
     private readonly Dictionary<(string Id, string? Hash), string?> asked = [];
 
-    public Task<T> AskAsync<T>(string questionId, string question, TimeSpan? openFor, CancellationToken cancellationToken) =>
-        AskAsync<T>(questionId, question, openFor, ending: null, cancellationToken);
+    public Task<T> AskAsync<T>(string questionId, string question, QuestionTerms terms, CancellationToken cancellationToken) =>
+        AskAsync<T>(questionId, question, terms, ending: null, cancellationToken);
 
     /// <summary>Without strict replay, an equal question shares the earlier answer, and so does one whose text has changed for no known reason.</summary>
-    public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, TimeSpan? openFor)
+    public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, QuestionTerms terms)
     {
         var request = new Request(RequestKind.Question, questionId, Digest.Of(question));
         if (!scheduler.Settings.IsStrict)
@@ -21,7 +21,7 @@ internal sealed partial class StepQuestions
         }
 
         return scheduler.Current.Scope.Threads.Block(
-            ScheduleAsync<T>(request, question, openFor, ending: null, isBlocking: true, CancellationToken.None)
+            ScheduleAsync<T>(request, question, terms, ending: null, isBlocking: true, CancellationToken.None)
         );
     }
 
@@ -69,16 +69,16 @@ internal sealed partial class StepQuestions
     private Task<T> AskAsync<T>(
         string questionId,
         string question,
-        TimeSpan? openFor,
+        QuestionTerms terms,
         Func<int, string>? ending,
         CancellationToken cancellationToken
     ) =>
         session is not { Legacy: null }
-            ? AskWithoutHistoryAsync<T>(questionId, question, cancellationToken)
+            ? AskWithoutHistoryAsync<T>(questionId, question, terms, cancellationToken)
             : ScheduleAsync<T>(
-                new Request(RequestKind.Question, questionId, Digest.Of(question)),
+                new Request(RequestKind.Question, questionId, Digest.Of(terms.Identify(question))),
                 question,
-                openFor,
+                terms,
                 ending,
                 isBlocking: false,
                 cancellationToken
@@ -87,7 +87,7 @@ internal sealed partial class StepQuestions
     private Task<T> ScheduleAsync<T>(
         Request request,
         string question,
-        TimeSpan? openFor,
+        QuestionTerms terms,
         Func<int, string>? ending,
         bool isBlocking,
         CancellationToken cancellationToken
@@ -106,7 +106,7 @@ internal sealed partial class StepQuestions
             async call =>
             {
                 call.Token.ThrowIfCancellationRequested();
-                if (Unanswered(call.Request.Key!, question + call.Request.Value, openFor, out T? value) is not { } open)
+                if (Unanswered(call.Request.Key!, question + call.Request.Value, terms, out T? value) is not { } open)
                 {
                     call.At = scheduler.Settings.Replay.SentAt;
                     return value!;
@@ -125,10 +125,16 @@ internal sealed partial class StepQuestions
         );
     }
 
-    /// <summary>Without a history, only the id can bind the answer to the text.</summary>
-    private async Task<T> AskWithoutHistoryAsync<T>(string questionId, string question, CancellationToken cancellationToken)
+    /// <summary>Without a history, only the id can bind the answer to the text and the subject.</summary>
+    private async Task<T> AskWithoutHistoryAsync<T>(
+        string questionId,
+        string question,
+        QuestionTerms terms,
+        CancellationToken cancellationToken
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return Ask<T>($"{questionId[..Math.Min(questionId.Length, 70)]}:{Digest.Of($"{questionId}\n{question}")}", question, openFor: null);
+        var digest = Digest.Of($"{questionId}\n{terms.Identify(question)}");
+        return Ask<T>($"{questionId[..Math.Min(questionId.Length, 70)]}:{digest}", question, terms);
     }
 }

@@ -18,9 +18,9 @@ internal sealed partial class StepQuestions(
 
     private readonly ConcurrentDictionary<string, int> approvals = new(StringComparer.Ordinal);
 
-    public T Ask<T>(string questionId, string question, TimeSpan? openFor)
+    public T Ask<T>(string questionId, string question, QuestionTerms terms)
     {
-        if (Unanswered(ids.Of(questionId, question), question, openFor, out T? value) is not { } open)
+        if (Unanswered(ids.Of(questionId, question), question, terms, out T? value) is not { } open)
         {
             return value!;
         }
@@ -30,7 +30,7 @@ internal sealed partial class StepQuestions(
     }
 
     /// <summary>Returns the question to ask, or null if it has a valid answer.</summary>
-    private InputRequiredException? Unanswered<T>(string id, string question, TimeSpan? openFor, out T? value)
+    private InputRequiredException? Unanswered<T>(string id, string question, QuestionTerms terms, out T? value)
     {
         value = default;
         var note = "";
@@ -55,9 +55,23 @@ internal sealed partial class StepQuestions(
             );
         }
 
-        var text = note.Length + question.Length <= InputRequired.MaxQuestionLength ? note + question : question;
-        return new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), openFor)
+        if (Math.Max(JsonSize.AsSent(terms.Subject), JsonSize.AsSent(terms.DefaultAnswer)) is > InputRequired.MaxValueBytes and var bytes)
         {
+            throw suspension.Raise(
+                new PermanentFailure(
+                    $"The subject or the default answer of question '{id}' has {bytes:N0} bytes; at most {InputRequired.MaxValueBytes:N0} are allowed. Store the data elsewhere and ask with a reference.",
+                    ReasonCode.ContractInvalid
+                )
+            );
+        }
+
+        var text = note.Length + question.Length <= InputRequired.MaxQuestionLength ? note + question : question;
+        return new InputRequiredException(id, text, AgentJson.SchemaOf<T>(), terms.OpenFor)
+        {
+            Subject = terms.Subject,
+            Assignee = terms.Assignee,
+            DefaultAnswer = terms.DefaultAnswer,
+            AskedAt = session?.Scheduler.Settings.Now(),
             IsFromAgent = true,
             RefusesAnswer = note.Length > 0,
         };
@@ -76,11 +90,13 @@ internal sealed partial class StepQuestions(
         var id = ApprovalId(call);
         if (session is { Legacy: null })
         {
-            return await AskAsync<bool>(id, $"May the agent call {call}", openFor: null, ending: Again, CancellationToken.None) ? 1 : null;
+            return await AskAsync<bool>(id, $"May the agent call {call}", new QuestionTerms(), ending: Again, CancellationToken.None)
+                ? 1
+                : null;
         }
 
         var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);
-        return Ask<bool>(id, $"May the agent call {call}{Again(number)}", openFor: null) ? number : null;
+        return Ask<bool>(id, $"May the agent call {call}{Again(number)}", new QuestionTerms()) ? number : null;
     }
 
     private static string Again(int number) => number == 1 ? "?" : $" again (call {number})?";

@@ -11,7 +11,7 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
     /// <summary>Builds the reply's message. A reply that is too large, or a question that the host would refuse, becomes a failure.</summary>
     public OutgoingMessage Of(StepCommand command, Envelope asked, ref StepReply reply, AgentRegistration agent)
     {
-        if (reply.Message is InputRequired question && ContractRules.Check(question) is [var problem, ..])
+        if (reply.Message is InputRequired question && ProblemsOf(question) is [var problem, ..])
         {
             var refusal = new PermanentFailure(
                 $"The question cannot be asked ({problem.Path}): {problem.Message}",
@@ -32,6 +32,10 @@ internal sealed class Answers(EnvelopeFactory envelopes, WorkerIdentity identity
             return To(command, asked, agent, reply.Message);
         }
     }
+
+    // The agent's own values may hold what no message can, such as U+0000.
+    private static IReadOnlyList<Problem> ProblemsOf(InputRequired question) =>
+        question is { Subject: null, DefaultAnswer: null } ? ContractRules.Check(question) : ContractReader.Check(question);
 
     /// <summary>Adds a progress report to the unit of work. A vote reports nothing, because it belongs to no step.</summary>
     public void Report(IUnitOfWork work, StepClaim claim, AgentRegistration agent, ProgressReport report)

@@ -156,6 +156,9 @@ internal sealed record StepReply(object Message, string Outcome)
                 // The schema of a type that takes any JSON is `true`; the contract wants an object or nothing.
                 AnswerSchema = question.AnswerSchema is JsonObject schema ? JsonSerializer.SerializeToElement(schema) : null,
                 DeadlineMs = question.OpenFor is { } time ? Math.Max(1, (long)time.TotalMilliseconds) : null,
+                Subject = question.Subject,
+                Assignee = question.Assignee,
+                DefaultAnswer = question.DefaultAnswer,
                 PausesLimits = question.PausesLimits ? true : null,
                 ResumeAfterMs = question.ResumeAfter is { } after
                     ? (long)Math.Clamp(Math.Ceiling(after.TotalMilliseconds), 0, TimeSpan.FromDays(30).TotalMilliseconds)

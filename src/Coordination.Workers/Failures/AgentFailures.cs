@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Coordination.Workers;
@@ -52,6 +53,18 @@ public sealed class InputRequiredException : Exception
 
     /// <summary>How long the question stays open; null: until the run's deadline.</summary>
     public TimeSpan? OpenFor { get; }
+
+    /// <summary>The data that the person decides on; null if the question has none.</summary>
+    public JsonElement? Subject { get; internal init; }
+
+    /// <summary>Who should answer; null if the question names nobody.</summary>
+    public string? Assignee { get; internal init; }
+
+    /// <summary>The answer that applies after <see cref="OpenFor"/>; null if the step fails then.</summary>
+    public JsonElement? DefaultAnswer { get; internal init; }
+
+    /// <summary>When this attempt asked.</summary>
+    internal DateTimeOffset? AskedAt { get; init; }
 
     internal JsonNode? AnswerSchema { get; }
 

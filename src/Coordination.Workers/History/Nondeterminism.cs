@@ -136,7 +136,7 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         kind switch
         {
             RequestKind.Model => "another prompt or model",
-            RequestKind.Question => "another text",
+            RequestKind.Question => "another text or subject",
             RequestKind.ChildRun => "another plan",
             _ => "other arguments",
         };

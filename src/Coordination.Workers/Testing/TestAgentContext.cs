@@ -48,6 +48,19 @@ public sealed partial class TestAgentContext : AgentContext
     public Task<TestAgentContext> NextAttemptAsync(string questionId, object answer) =>
         NextAttemptAsync(new Dictionary<string, JsonElement>(Answers, StringComparer.Ordinal) { [questionId] = WholeJson.Of(answer) });
 
+    /// <summary>A context for the next attempt, in which nobody has answered the open <see cref="Question"/>: its time has passed, and its default applies.</summary>
+    /// <exception cref="InvalidOperationException">No question with a default is open.</exception>
+    public Task<TestAgentContext> NextAttemptWithDefaultAsync()
+    {
+        if (Question is not { DefaultAnswer: { } answer, AskedAt: { } askedAt, OpenFor: { } openFor } question)
+        {
+            throw new InvalidOperationException("The attempt is not suspended by a question with a default answer.");
+        }
+
+        SkipTo(askedAt + openFor);
+        return NextAttemptAsync(question.QuestionId, answer);
+    }
+
     /// <summary>Whether a question, a child run or a stop has suspended the attempt. A worker then ignores whatever the agent returns or throws.</summary>
     public bool IsSuspended => Suspension.Signal is not null;
 

@@ -40,6 +40,32 @@ public sealed class What_a_team_for_people_sees(Intruders intruders)
     }
 
     [Fact]
+    public async Task It_finds_and_answers_a_question_deep_in_a_run_tree()
+    {
+        await using var desk = Client("desk");
+        await using var foreign = await ForeignAsync("trees");
+        var client = desk.GetRequiredService<RunClient>();
+        var plan = Plan.Named("tree").Step("one", "red-work", new Street.Parcel(7, "escalate twice"));
+        var root = await Street.Shop.SubmitAsync(plan, cancellationToken: Cancel);
+        await intruders.UntilAsync(
+            $"SELECT '' FROM coordination.run_history JOIN coordination.run_child USING (run_id) WHERE root_run_id = '{root}' AND type = 'question-asked'"
+        );
+
+        var question = (await client.GetTreeQuestionsAsync(root, Cancel)).ShouldHaveSingleItem();
+
+        (question.RootRunId, question.Assignee, $"{question.Subject}").ShouldBe((root, "adjusters", """{"cents":7}"""));
+        (await client.GetTreeQuestionsAsync(question.RunId, Cancel)).ShouldBe([question]);
+        (await client.GetQuestionsAsync(root, Cancel)).ShouldBeEmpty();
+        (await foreign.GetRequiredService<RunClient>().GetTreeQuestionsAsync(root, Cancel)).ShouldBeEmpty();
+        (await intruders.As("trees").ReadAsync("SELECT '' FROM coordination.own_child_run")).ShouldBeEmpty();
+        var shown = (await Typed.RunAsync("runs", "show", $"{question.RunId}", "--database", Street.Owner)).All;
+        foreach (var part in new[] { "\"cents\": 7", "assignee     adjusters", "default      applies at" })
+            shown.ShouldContain(part);
+        await client.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "ana", Cancel);
+        await intruders.ShouldCompleteAsync(root);
+    }
+
+    [Fact]
     public async Task It_reads_all_steps_of_a_run_that_it_submitted()
     {
         await using var desk = Client("desk");

@@ -97,11 +97,32 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
                 id => SubmitAsync(id ?? Guid.NewGuid(), act),
                 CancellationToken.None
             ),
+            Op.Ask when node.N == 1 => await AskWithReminderAsync(name, path, value),
             Op.Ask => await context.AskPersonAsync<string>(name, new(act)),
             Op.AskBlocking => context.AskPerson<string>(name, act),
             Op.Record => Increment(),
             _ => await WithinAnHourAsync(name),
         };
+    }
+
+    private async Task<string> AskWithReminderAsync(string name, string path, string value)
+    {
+        var isReminded = false;
+        var question = new PersonQuestion<string>($"{path} {value}")
+        {
+            Subject = new { path, value },
+            Assignee = "adjusters",
+            Reminder = (Hour, RemindAsync),
+        };
+        var answer = await context.AskPersonAsync(name, question);
+        world.Saw(context, path + "?", $"{isReminded}");
+        return answer;
+
+        Task RemindAsync(CancellationToken token)
+        {
+            isReminded = true;
+            return ActAsync(path + "r", value);
+        }
     }
 
     private async Task<string> ComposeAsync(Node node, string path, string value)

@@ -20,6 +20,7 @@ internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
     private string Eval(Node node, string path, string value) =>
         node.Op switch
         {
+            Op.Ask when node.N == 1 && seen[path + "?"] == bool.TrueString => RemindAndAsk(path, value),
             Op.Act or Op.Backoff or Op.Child or Op.Submit or Op.Ask or Op.AskBlocking => Act(path, value),
             Op.Fallback or Op.Refusal => Act(path + "f", value),
             Op.NewId or Op.Random or Op.Budget or Op.Receive or Op.Check or Op.Model or Op.Stream or Op.Delay => Act(
@@ -46,6 +47,12 @@ internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
     {
         Acts.Add($"{path} {value}");
         return Mix(value, Own(path));
+    }
+
+    private string RemindAndAsk(string path, string value)
+    {
+        Act(path + "r", value);
+        return Act(path, value);
     }
 
     private string Own(string path)

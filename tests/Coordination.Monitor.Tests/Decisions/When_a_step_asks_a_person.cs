@@ -65,6 +65,22 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
     }
 
     [Fact]
+    public async Task The_inbox_shows_the_subject_and_both_the_inbox_and_notifications_tell_assignees_apart()
+    {
+        Guid[] runs = await Task.WhenAll(AskAsync(new Wish("Pay?", Assignee: "légal")), AskAsync(new Wish("Pay?", Assignee: "sales")));
+        await Task.WhenAll(runs.Select(DecisionAsync));
+
+        var row = (await Host.GetAsync("decisions?assignee=l%C3%A9gal")).GetProperty("rows").EnumerateArray().ShouldHaveSingleItem();
+        Team[] teams = [new() { Name = "claims", Agents = ["asker"] }];
+        var items = await Host.Get<OverviewReads>().RoutedAsync(["légal"], teams, Cancel);
+
+        row.GetProperty("runId").GetGuid().ShouldBe(runs[0]);
+        row.GetProperty("question").GetProperty("subject").GetString().ShouldBe("{\n  \"payee\": \"<b>Zoë</b>\"\n}");
+        var item = items.Single(one => one.Assignee == "légal");
+        (item.Team, item.Count, item.Title).ShouldBe(("claims", 1, "asker asks légal"));
+    }
+
+    [Fact]
     public async Task A_question_for_any_json_is_asked_and_answered()
     {
         var run = await AskAsync(new Wish("Anything?", TakesAnything: true));
@@ -166,7 +182,13 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(condition))] string what = ""
     ) => Eventually.Until(condition, Patience, what, Cancel);
 
-    private sealed record Wish(string Text, bool Insists = false, bool TakesAnything = false, bool Reports = false);
+    private sealed record Wish(
+        string Text,
+        bool Insists = false,
+        bool TakesAnything = false,
+        bool Reports = false,
+        string? Assignee = null
+    );
 
     private sealed class Asker : IAgent<Wish, Nothing>
     {
@@ -174,7 +196,13 @@ public abstract class When_a_step_asks_a_person(When_a_step_asks_a_person.Instal
         {
             await ReportAsync(33, "read");
             await ReportAsync(50, "drafted");
-            if (wish.TakesAnything)
+            if (wish.Assignee is not null)
+                await context.AskPersonAsync<bool>(
+                    Id,
+                    new(wish.Text) { Subject = new { Payee = "<b>Zoë</b>" }, Assignee = wish.Assignee },
+                    cancellationToken
+                );
+            else if (wish.TakesAnything)
                 context.Ask<JsonElement>(Id, wish.Text);
             else if (!context.Ask<bool>(Id, wish.Text) && wish.Insists)
                 throw new InputRequiredException(Id, wish.Text, AgentJson.SchemaOf<bool>(), openFor: null);

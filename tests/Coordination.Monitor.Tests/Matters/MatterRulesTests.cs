@@ -27,6 +27,28 @@ public sealed class MatterRulesTests
         new(matter.Id, who, number, status, Now.AddMinutes(-minutesAgo), status == "waiting" ? null : Now.AddMinutes(-minutesAgo));
 
     [Theory]
+    [InlineData("question", "legal", "claims", "legal")]
+    [InlineData("question", "sales", "claims", "claims")]
+    [InlineData("effect", null, null, "faults")]
+    [InlineData("question", null, null, "rest")]
+    public void The_first_receiver_whose_filters_match_is_told_first(string kind, string? assignee, string? team, string told)
+    {
+        var options = InLine("legal", "claims", "faults", "rest");
+        options.Line[0].Assignees.Add("legal");
+        options.Line[1].Teams.Add("claims");
+        options.Line[2].Kinds.Add("effect");
+        var item = Asks with { Kind = kind, Assignee = assignee, Team = team };
+
+        MatterRules.Decide([item], [Standing(item, 1)], [], options, Now).Say.ShouldHaveSingleItem().Receiver.ShouldBe(told);
+    }
+
+    [Fact]
+    public void An_unknown_kind_in_a_filter_is_refused() =>
+        new NoticeReceiver { Kinds = { "questions" } }
+            .Faults()
+            .ShouldContain(fault => fault.Contains("has \"questions\"", StringComparison.Ordinal));
+
+    [Theory]
     [InlineData(0.5, "")]
     [InlineData(1, "ann")]
     [InlineData(15.9, "ann")]

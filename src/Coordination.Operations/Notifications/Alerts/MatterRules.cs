@@ -21,6 +21,7 @@ internal sealed record Saying(Matter Matter, Attention Item, string Receiver, in
 /// <summary>
 /// Who hears of what needs a person, and when:
 /// <list type="number">
+/// <item>only receivers whose filters match, who form the item's own line;</item>
 /// <item>the first in line when it has needed one for a while, each next one later if it still does;</item>
 /// <item>whoever was told again after an hour, two, four, up to once a day;</item>
 /// <item>of what one should only know (severity <c>warn</c>) and of a spend alert the first in line alone, once;</item>
@@ -71,7 +72,8 @@ internal static class MatterRules
                     .Where(matter => needed.ContainsKey(matter.Topic))
                     .SelectMany(matter =>
                         options
-                            .Line.Select(
+                            .Line.Where(receiver => Wants(receiver, needed[matter.Topic]))
+                            .Select(
                                 (receiver, place) =>
                                     (
                                         receiver.Name,
@@ -95,6 +97,11 @@ internal static class MatterRules
 
     /// <summary>How long to wait after so many tries in vain.</summary>
     public static TimeSpan PauseAfter(int tries, NoticeOptions options) => Doubled(options.TryAgainAfter, tries, LongestPause);
+
+    private static bool Wants(NoticeReceiver receiver, Attention item) =>
+        Allows(receiver.Kinds, item.Kind) && Allows(receiver.Assignees, item.Assignee) && Allows(receiver.Teams, item.Team);
+
+    private static bool Allows(IList<string> filter, string? value) => filter.Count == 0 || (value is not null && filter.Contains(value));
 
     /// <summary>The number of the message that is due; null: none is.</summary>
     private static int? NumberOf(

@@ -66,7 +66,11 @@ internal sealed partial class MatterWatch(
 
     private async Task LookAsync(CancellationToken cancellationToken)
     {
-        var attention = await overview.AttentionAsync(cancellationToken);
+        var attention = await overview.RoutedAsync(
+            options.Notices.Line.SelectMany(receiver => receiver.Assignees),
+            await new TeamStore(units).ListAsync(cancellationToken),
+            cancellationToken
+        );
         // A budget can hold new steps under an alert that had closed. Each alert is still reported only once.
         string[] alerts = [.. attention.Where(item => AttentionKind.IsSpendAlert(item.Kind)).Select(MatterRules.TopicOf)];
         if (alerts.Length > 0 && await store.ReportedAsync(alerts, cancellationToken) is { Count: > 0 } reported)

@@ -33,7 +33,9 @@ internal sealed record NoticeBody(string Type, DateTimeOffset Timestamp, NoticeD
             link ?? item.Href,
             saying.Receiver,
             saying.Number,
-            options.EnvironmentName
+            options.EnvironmentName,
+            item.Assignee,
+            item.Team
         );
         var isReminder = saying.Number > 0;
         var environment = string.IsNullOrEmpty(data.Environment) ? "" : $"[{data.Environment}] ";
@@ -69,5 +71,7 @@ internal sealed record NoticeData(
     string Link,
     string To,
     int Reminder,
-    string? Environment
+    string? Environment,
+    string? Assignee,
+    string? Team
 );

@@ -89,7 +89,7 @@ public sealed record RunCancel(string By, string? Reason, DateTimeOffset At);
 /// <summary>A step: what the plan says of it and where it stands.</summary>
 /// <remarks>
 /// Attempt: how often doing it was tried; UndoAttempts: how often undoing it was. TookMs: what is over of its work, as on the timeline; Since: when what goes on began.
-/// AnsweredBy: who answered its last question.
+/// AnsweredBy: who answered its last question; null if its default applied.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StepView(

@@ -21,6 +21,7 @@ internal static class RunMessageNames
             HistoryEvents.Accepted or HistoryEvents.Joined => "run.submit.v1",
             HistoryEvents.StepCompleted => "step.completed.v1",
             HistoryEvents.QuestionAsked => "step.input-required.v1",
+            HistoryEvents.QuestionAnswered when entry.Detail.ContainsKey("default") => Timer,
             HistoryEvents.QuestionAnswered or HistoryEvents.AnswerRefused => "step.input-answered.v1",
             HistoryEvents.BallotDecided => "run.ballot-decided.v1",
             HistoryEvents.CancelRequested => "run.cancel.v1",

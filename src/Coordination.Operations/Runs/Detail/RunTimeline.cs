@@ -231,7 +231,7 @@ internal static class RunTimeline
                     Open(entry, "question", entry.Detail.GetValueOrDefault("question"));
                     break;
                 case HistoryEvents.QuestionAnswered:
-                    Close(entry, "done", entry.Detail.TryGetValue("by", out var by) ? $"answered by {by}" : null);
+                    Close(entry, "done", entry.Detail.TryGetValue("by", out var by) ? $"answered by {by}" : "the default answer applied");
                     break;
                 case HistoryEvents.BallotOpened:
                     Open(

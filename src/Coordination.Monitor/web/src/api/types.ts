@@ -1206,6 +1206,12 @@ export interface QuestionView {
   askedAt: Time | null
   /** JSON Schema of the answer; null: anything will do. */
   schema: unknown
+  /** The data that the person decides on, as indented JSON; null if there is none. */
+  subject: string | null
+  /** Who should answer; null if the agent has named nobody. */
+  assignee: string | null
+  /** The answer that applies if nobody answers in time, as JSON text; null if the step fails then. */
+  defaultAnswer: string | null
 }
 
 /** A queue of the broker. */

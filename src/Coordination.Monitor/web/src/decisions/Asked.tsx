@@ -6,6 +6,7 @@ import { Tag } from '../ui/Chip'
 import { withCents } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
 import { Facts } from '../ui/Page'
+import { Subject } from '../ui/Subject'
 import { Ago, Until } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { View } from '../ui/View'
@@ -39,6 +40,7 @@ export const Asked = ({ decision }: { decision: OpenDecision }) => {
       <h2 className={css.question} data-long={text.length > 160 || undefined}>
         <Untrusted text={text} none="The question has no text." />
       </h2>
+      <Subject text={question?.subject ?? null} />
       <Facts
         items={[
           decision.about !== null && [
@@ -54,12 +56,14 @@ export const Asked = ({ decision }: { decision: OpenDecision }) => {
             </Link>,
           ],
           decision.agentType !== null && ['Requester', <AgentLink type={decision.agentType} />],
+          !!question?.assignee && ['Assignee', <Untrusted text={question.assignee} line />],
           effect !== null && ['Arguments', <Untrusted text={withCents(effect.scope)} none="–" />],
           effect !== null && ['Step', <Untrusted text={effect.stepId} line />],
           ballot !== null && ['Requester', <Untrusted text={ballot.requester} line />],
           ballot !== null && ['Ballot', <Link href={`/consensus/${ballot.ballotId}`}>all votes and reasons</Link>],
           ['Waiting for', <Ago at={decision.since} />],
           decision.until !== null && ['Expires', <Until at={decision.until} />],
+          !!question?.defaultAnswer && ['Default answer', <Untrusted text={question.defaultAnswer} mono />],
         ]}
       />
       {effect?.lastDetail && <Untrusted text={effect.lastDetail} />}

@@ -20,6 +20,7 @@ import { useParam } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
 import { answerAll, type Refused } from './answer'
 import { Asked, useBallot } from './Asked'
+import { AssigneeFilter } from './AssigneeFilter'
 import { Batch, useBallots } from './Batch'
 import { Choice } from './Choice'
 import css from './decisions.module.css'
@@ -201,12 +202,15 @@ const Form = ({ decision, alike, answered, next }: FormProps) => {
 
 /** The decisions that wait for a person. After each answer the next one opens. */
 export const DecisionsPage = (_: { params: Record<string, string | undefined> }) => {
-  const query = useApi<OpenDecisions>('overview', '/decisions', { keep: true })
+  const [assignee, setAssignee] = useParam('assignee')
+  const path = assignee === '' ? '/decisions' : `/decisions?assignee=${encodeURIComponent(assignee)}`
+  const query = useApi<OpenDecisions>('overview', path, { keep: true })
   const [open, setOpen] = useParam('open')
   const [answered, setAnswered] = useState<ReadonlySet<string>>(new Set())
   const heading = useRef<HTMLParagraphElement>(null)
   return (
     <Page title="Decisions" note="Approvals, questions, budgets and effects in doubt that wait for a person">
+      <AssigneeFilter assignee={assignee} rows={query.data?.rows ?? []} choose={setAssignee} />
       <View query={query} what="the decisions" rows={8}>
         {data => {
           const { rows, current, place, of } = queueOf(data, answered, open)

@@ -14,7 +14,7 @@ const decision = (id: string, more: Partial<OpenDecision> = {}): OpenDecision =>
   stepId: 'one',
   agentType: 'clerk',
   questionId: 'which',
-  question: { text: 'Which?', options: null, askedAt: null, schema: null },
+  question: { text: 'Which?', options: null, askedAt: null, schema: null, subject: null, assignee: null, defaultAnswer: null },
   effect: null,
   ballot: null,
   budget: null,

@@ -8,6 +8,7 @@ import { NextDecision } from '../operations/NextDecision'
 import { Button } from '../ui/Button'
 import { withCents } from '../ui/format'
 import { Icon } from '../ui/Icon'
+import { Subject } from '../ui/Subject'
 import { Ago, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { useRun } from './context'
@@ -46,6 +47,12 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
       <div className="stack" style={{ gap: 4 }}>
         <span className="muted">
           Step <Untrusted text={step.stepId} line /> has a question
+          {question.assignee && (
+            <>
+              {' '}
+              for <Untrusted text={question.assignee} line />
+            </>
+          )}
           {question.askedAt && (
             <>
               , waiting for <Ago at={question.askedAt} />
@@ -55,6 +62,12 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
         <div>
           <Untrusted text={withCents(question.text)} />
         </div>
+        <Subject text={question.subject} />
+        {question.defaultAnswer && (
+          <span className="muted">
+            Default answer: <Untrusted text={question.defaultAnswer} line mono />
+          </span>
+        )}
       </div>
       {id !== null && id.startsWith(about) ? (
         <Resolve detail={detail} question={id} />
@@ -73,7 +86,12 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
             targets: [{ run: detail.run.runId, step: step.stepId, ...(id !== null && { question: id }) }],
             options: question.options,
             schema: question.schema,
-            about: <Untrusted text={withCents(question.text)} />,
+            about: (
+              <>
+                <Untrusted text={withCents(question.text)} />
+                <Subject text={question.subject} />
+              </>
+            ),
             onDone: () => setSent(id),
           }}
         />
@@ -93,16 +111,22 @@ export const Questions = ({ detail }: { detail: RunDetail }) => (
     )}
     {detail.steps.map(
       step =>
-        step.answeredBy !== null &&
         step.answeredAt !== null &&
         step.question === null && (
           <p key={step.stepId} className={css.answered} data-testid="answered">
             <Icon name="check" />
             <span>
-              The question of <Untrusted text={step.stepId} line /> was answered by{' '}
-              <strong>
-                <Untrusted text={step.answeredBy} line />
-              </strong>
+              The question of <Untrusted text={step.stepId} line />{' '}
+              {step.answeredBy === null ? (
+                'got its default answer'
+              ) : (
+                <>
+                  was answered by{' '}
+                  <strong>
+                    <Untrusted text={step.answeredBy} line />
+                  </strong>
+                </>
+              )}
               , <When at={step.answeredAt} />. <Link href={`/runs/${detail.run.runId}/payloads`}>The answer</Link> is stored with the
               payloads.
             </span>
