@@ -76,6 +76,30 @@ public sealed class When_settings_are_read : IDisposable
         typed.All.ShouldContain("SweepBatch");
     }
 
+    [Theory]
+    [InlineData(null, null, "aspire")]
+    [InlineData("", "", "aspire")]
+    [InlineData("amqp://ours", "Host=ours", "ours")]
+    public void Connection_strings_name_the_servers_that_no_setting_names(string? broker, string? database, string server)
+    {
+        var terminal = new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null)
+        {
+            Folder = null,
+            Environment = new Dictionary<string, string?>(StringComparer.Ordinal)
+            {
+                ["Coordination__Broker"] = broker,
+                ["Coordination__Database"] = database,
+                ["ConnectionStrings__CoordinationBroker"] = "amqp://guest:word@aspire:5672",
+                ["ConnectionStrings__coordinationdatabase"] = "Host=aspire;Port=5432;Username=postgres;Password=word;Database=runs",
+            },
+        };
+
+        var settings = SettingsReader.Read(SettingsReader.Configuration(terminal, []), Needs.Broker | Needs.Database);
+
+        settings.Broker!.Nodes.ShouldHaveSingleItem().ShouldStartWith(server);
+        settings.Database!.Host.ShouldBe(server);
+    }
+
     [Fact]
     public async Task Every_problem_is_named_at_once()
     {

@@ -26,6 +26,10 @@ internal static class SettingNames
     /// <summary>Which runs the host serves as MCP tools.</summary>
     public const string Mcp = "Coordination:Mcp";
 
+    /// <summary>The connection strings that stand in for settings that are not set. Aspire passes servers this way.</summary>
+    public static IReadOnlyList<(string Setting, string ConnectionString)> ConnectionStrings { get; } =
+    [(Broker, "ConnectionStrings:CoordinationBroker"), (Database, "ConnectionStrings:CoordinationDatabase")];
+
     public static IReadOnlyList<string> All { get; } =
     [
         Broker,

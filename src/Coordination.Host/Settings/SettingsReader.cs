@@ -42,7 +42,7 @@ internal static class SettingsReader
                 );
             }
         }
-        return builder
+        var configuration = builder
             .AddInMemoryCollection(
                 terminal.Environment.Select(pair =>
                     KeyValuePair.Create(pair.Key.Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal), pair.Value)
@@ -52,6 +52,12 @@ internal static class SettingsReader
                 commandLine.Where(pair => pair.Value is not null).Select(pair => KeyValuePair.Create(pair.Name, pair.Value))
             )
             .Build();
+        foreach (var (setting, connectionString) in SettingNames.ConnectionStrings)
+        {
+            if (string.IsNullOrWhiteSpace(configuration[setting]) && configuration[connectionString] is { } server)
+                configuration[setting] = server;
+        }
+        return configuration;
     }
 
     /// <exception cref="CommandFailure">Something needed is missing or malformed; the message lists every problem.</exception>
