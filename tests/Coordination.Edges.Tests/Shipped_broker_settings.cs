@@ -65,6 +65,20 @@ public sealed class Shipped_broker_settings(ShippedBroker shipped) : IClassFixtu
         own.ShouldContain("at-least-once");
     }
 
+    [Theory]
+    [InlineData("events-letters")]
+    [InlineData("Claims.Contracts:ClaimFinished")]
+    public async Task Let_the_host_publish_domain_events(string exchange)
+    {
+        await DeclareAsync(exchange);
+        await using var host = await shipped.ConnectAsync("coordination-host");
+        await using var channel = await host.CreateChannelAsync(
+            new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true)
+        );
+
+        await Should.NotThrowAsync(() => channel.BasicPublishAsync(exchange, "", new byte[1]).AsTask());
+    }
+
     /// <summary>All agents are one user of the broker. It is kept from what is the host's, and not from what is another agent's.</summary>
     [Theory]
     [InlineData("agent-somebody-else", "read, write, delete")]
