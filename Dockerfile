@@ -1,4 +1,4 @@
-# Two images: `host` is the program `coordination`, `triage` the sample's agents.
+# Three images: `host` is the program `coordination`; `triage` and `claims` are the programs of two samples.
 #   docker build --target host -t coordination .      (BuildKit, which is the default)
 FROM node:22-slim AS web
 WORKDIR /web
@@ -9,7 +9,8 @@ RUN npm run build && node compress.mjs
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
-ENV NUGET_PACKAGES=/nuget
+# The tests run the analyzers, which would take much of this build's time.
+ENV NUGET_PACKAGES=/nuget RunAnalyzers=false
 WORKDIR /source
 
 # The project files first: packages are restored again only when these change.
@@ -34,15 +35,33 @@ RUN --mount=type=cache,target=/nuget \
     && dotnet restore samples/TicketTriage -a ${TARGETARCH:-$(dpkg --print-architecture)} -p:PublishReadyToRun=true
 
 COPY src/ src/
-COPY samples/ samples/
 # The page is built above, where Node is: here it is only embedded.
 COPY --from=web /web/dist/ src/Coordination.Monitor/web/dist/
 # The build has no Git history to take the version from.
 ARG VERSION
 # Compiled ahead of time, for one architecture (the lock files know none, so they are written anew here): a process that starts beside others takes less from them.
 RUN --mount=type=cache,target=/nuget \
-    dotnet publish src/Coordination.Host --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/host \
-    && dotnet publish samples/TicketTriage --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/triage
+    dotnet publish src/Coordination.Host --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/host
+
+FROM build AS build-triage
+ARG TARGETARCH
+ARG VERSION
+COPY samples/TicketTriage/ samples/TicketTriage/
+RUN --mount=type=cache,target=/nuget \
+    dotnet publish samples/TicketTriage --no-restore -c Release -a ${TARGETARCH:-$(dpkg --print-architecture)} --no-self-contained -p:PublishReadyToRun=true -p:SkipWeb=true ${VERSION:+-p:Version=$VERSION} -o /out/triage
+
+FROM build AS build-claims
+ARG VERSION
+COPY samples/Claims/ samples/Claims/
+RUN --mount=type=cache,target=/nuget \
+    for service in Api Assessment Payments Letters; do \
+        dotnet publish samples/Claims/Claims.$service -c Release ${VERSION:+-p:Version=$VERSION} -o /out/claims/$service || exit; \
+    done
+
+FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS claims
+WORKDIR /app
+COPY --from=build-claims /out/claims/ ./
+USER $APP_UID
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS host
 WORKDIR /app
@@ -58,6 +77,6 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS triage
 WORKDIR /app
 # A volume mounted here belongs to the program's user.
 RUN mkdir /data && chown "$APP_UID" /data
-COPY --from=build /out/triage/ ./
+COPY --from=build-triage /out/triage/ ./
 USER $APP_UID
 ENTRYPOINT ["dotnet", "/app/TicketTriage.dll"]

@@ -40,7 +40,7 @@ if [ "$(for name in "${names[@]}"; do cat "$kept/$name"; echo; done | sort -u | 
     exit 1
 fi
 # Passwords of teams are no concern of anybody outside: they are made here in either case.
-teams=(reading rules payments post)
+read -ra teams <<<"${COORDINATION_TEAMS:-reading rules payments post}"
 for team in "${teams[@]}"; do
     for of in broker database; do
         [ -s "$kept/$team-$of" ] || openssl rand -hex 24 | tr -d '\n' >"$kept/$team-$of"
@@ -59,7 +59,7 @@ give() { # reader, names...
 give postgres postgres-admin database-owner database-app
 give migrate database-owner
 give host database-app broker-host
-give agents database-app broker-agent
+[ ! -d /secrets/agents ] || give agents database-app broker-agent
 give teams postgres-admin broker-admin
 for team in "${teams[@]}"; do
     for of in broker database; do

@@ -70,32 +70,19 @@ public sealed class Street : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var rabbit = await TestServers.Rabbit(Cancel);
-        vhost = await rabbit.NewVirtualHostAsync(Cancel);
-        owner = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
-        (await Typed.RunAsync("migrate", "--database", owner)).ExitCode.ShouldBe(ExitCode.Ok);
-        management = new UriBuilder(rabbit.Management) { UserName = Part(rabbit.Amqp, 0), Password = Part(rabbit.Amqp, 1) }.Uri;
+        await InstallAsync();
         await AddAsync("red", "--agents", "red-work", "--voters", "red-vote,red-eye");
         await AddAsync("blue", "--agents", "blue-work", "--voters", "blue-vote");
         await AddAsync("shop");
         await AddAsync("desk", "--for-people");
 
-        host = Process(
-            vhost.ToString(),
-            owner,
-            backbone =>
-                backbone
-                    .Guard(guard => guard.OnlyTeams = true)
-                    .AddRuns(runs => runs.AgentTypes.Add(Vacant))
-                    .AddConsensus(consensus =>
-                    {
-                        string[] voters = ["red-vote", "red-eye", "blue-vote"];
-                        foreach (var voter in voters)
-                            consensus.Voters.Add(new VoterProfile { Name = voter, Family = voter });
-                        consensus.Policies.Add(new BallotPolicy { Name = "refund", Voters = [.. voters] });
-                    })
-        );
-        await host.StartAsync(Cancel);
+        await StartHostAsync(consensus =>
+        {
+            string[] voters = ["red-vote", "red-eye", "blue-vote"];
+            foreach (var voter in voters)
+                consensus.Voters.Add(new VoterProfile { Name = voter, Family = voter });
+            consensus.Policies.Add(new BallotPolicy { Name = "refund", Voters = [.. voters] });
+        });
         await StartAsync("red", services => services.AddAgent<Worker>("red-work").AddVoter<Voter>("red-vote").AddVoter<Voter>("red-eye"));
         Blue = (await StartAsync("blue", services => services.AddAgent<Worker>("blue-work").AddVoter<Voter>("blue-vote"))).Services;
         var shop = (await StartAsync("shop", _ => { })).Services;
@@ -106,6 +93,26 @@ public sealed class Street : IAsyncLifetime
             "all agent types to be announced",
             Cancel
         );
+    }
+
+    /// <summary>Creates the virtual host and the database, without teams or processes.</summary>
+    public async Task InstallAsync()
+    {
+        var rabbit = await TestServers.Rabbit(Cancel);
+        vhost = await rabbit.NewVirtualHostAsync(Cancel);
+        owner = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
+        (await Typed.RunAsync("migrate", "--database", owner)).ExitCode.ShouldBe(ExitCode.Ok);
+        management = new UriBuilder(rabbit.Management) { UserName = Part(rabbit.Amqp, 0), Password = Part(rabbit.Amqp, 1) }.Uri;
+    }
+
+    public Task StartHostAsync(Action<ConsensusOptions> consensus)
+    {
+        host = Process(
+            vhost!.ToString(),
+            owner,
+            backbone => backbone.Guard(guard => guard.OnlyTeams = true).AddRuns(runs => runs.AgentTypes.Add(Vacant)).AddConsensus(consensus)
+        );
+        return host.StartAsync(Cancel);
     }
 
     public async ValueTask DisposeAsync()

@@ -11,6 +11,7 @@ internal static class AffectedTests
     {
         ["AgentFramework"] = ["Models"],
         ["AspNetCore"] = ["Monitor"],
+        ["Claims"] = ["Host"],
         ["Client"] = ["Workers", "Sagas"],
         ["Operations"] = ["Monitor"],
         ["Persistence"] = ["Persistence", "Simulation"],

@@ -1,0 +1,23 @@
+using Claims.Contracts;
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Claims.Assessment;
+
+public static class AssessmentServices
+{
+    /// <summary>Adds the team's agents and voters. Your own <see cref="IChatClient"/> or <see cref="IMail"/> replaces the stand-in.</summary>
+    public static IServiceCollection AddAssessment(this IServiceCollection services)
+    {
+        services.TryAddSingleton<IMail, LoggedMail>();
+        services.TryAddSingleton<IChatClient, ScriptedModel>();
+        services.AddModelPrice(ScriptedModel.Name, ModelPrice.FromUsd(2, 8));
+        return services
+            .AddAgent<ClaimAgent>(Agents.Claim)
+            .AddAgent<Reader>(Agents.Reader)
+            .AddVoter<Reviewer>("coverage")
+            .AddVoter<Reviewer>("fraud")
+            .AddVoter<Reviewer>("pricing");
+    }
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
+using Claims.Contracts;
+using Microsoft.Extensions.AI;
+
+namespace Claims.Assessment;
+
+/// <summary>Stands in for an LLM. It adds up the dollar amounts in its prompt, and doubts whatever is handwritten.</summary>
+public sealed partial class ScriptedModel : IChatClient
+{
+    public const string Name = "scripted";
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Web)
+    {
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    public Task<ChatResponse> GetResponseAsync(
+        IEnumerable<ChatMessage> messages,
+        ChatOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var prompt = messages.First(message => message.Role == ChatRole.User).Text;
+        var dollars = Amounts().Matches(prompt).Sum(amount => decimal.Parse(amount.Value, CultureInfo.InvariantCulture));
+        var cents = (long)(dollars * 100);
+        var doubtful =
+            prompt.Contains("handwritten", StringComparison.OrdinalIgnoreCase) || prompt.Contains("doubtful", StringComparison.Ordinal);
+        var reason = doubtful ? "A document is doubtful." : "The documents support the amount.";
+        object answer = (options?.ResponseFormat as ChatResponseFormatJson)?.SchemaName switch
+        {
+            nameof(Facts) => new Facts(cents, doubtful),
+            nameof(Review) => new Review(cents, reason),
+            _ => new Opinion(doubtful ? Verdict.Deny : Verdict.Pay, reason),
+        };
+        var reply = new ChatMessage(ChatRole.Assistant, JsonSerializer.Serialize(answer, Json));
+        return Task.FromResult(
+            new ChatResponse(reply)
+            {
+                Usage = new() { InputTokenCount = 200, OutputTokenCount = 20 },
+            }
+        );
+    }
+
+    public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+        IEnumerable<ChatMessage> messages,
+        ChatOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException("The scripted model does not stream.");
+
+    public object? GetService(Type serviceType, object? serviceKey = null) =>
+        serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(defaultModelId: Name) : null;
+
+    public void Dispose() { }
+
+    [GeneratedRegex(@"(?<=\$)[0-9][0-9,]{0,11}(?:\.[0-9]{2})?", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex Amounts();
+}

@@ -1,0 +1,172 @@
+using System.Collections.Concurrent;
+using Claims.Api;
+using Claims.Assessment;
+using Claims.Contracts;
+using Claims.Payments;
+using Coordination.Host.Ballots;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using OpenQuestion = Coordination.Workers.OpenQuestion;
+
+namespace Coordination.Host.Tests.Samples;
+
+/// <summary>The services of samples/Claims run under team logins, and are replaced by <see cref="NextClaimsRelease"/>.</summary>
+[Trait("needs", "servers")]
+public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
+{
+    private const string Bookable = "A window: $820";
+    private const string OverTheLimit = "A roof: $12,000";
+
+    private readonly Street street = new();
+    private readonly ConcurrentQueue<string> orders = new();
+    private readonly Dictionary<string, Guid> claims = new(StringComparer.Ordinal);
+    private NpgsqlDataSource ledger = null!;
+    private RunClient portal = null!;
+    private RunClient adjusters = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        await street.InstallAsync();
+        await street.AddAsync("portal");
+        await street.AddAsync("adjusters", "--for-people");
+        await street.AddAsync("payments", "--agents", "payer,ledger");
+        await street.AddAsync(
+            "assessment",
+            "--agents",
+            "claim,reader",
+            "--voters",
+            "coverage,fraud,pricing",
+            "--publishes",
+            "Claims.Contracts:ClaimFinished"
+        );
+        await street.StartHostAsync(consensus =>
+            ConsensusFile.Read(Path.Combine(ManualBlock.Root, "samples/Claims/consensus.json"), consensus).ShouldBeEmpty()
+        );
+        portal = (await street.StartAsync("portal", _ => { })).Services.GetRequiredService<RunClient>();
+        adjusters = (await street.StartAsync("adjusters", _ => { })).Services.GetRequiredService<RunClient>();
+        ledger = NpgsqlDataSource.Create(await (await TestServers.Postgres(Cancel)).NewDatabaseAsync(ct: Cancel));
+        await using var db = new LedgerDb(new DbContextOptionsBuilder<LedgerDb>().UseNpgsql(ledger).Options);
+        await db.Database.EnsureCreatedAsync(Cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await street.DisposeAsync();
+        await ledger.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Each_waiting_claim_is_paid_once_or_reversed_by_the_version_that_paid()
+    {
+        var payments = await street.StartAsync("payments", AddPayments);
+        var assessment = await street.StartAsync("assessment", services => services.AddAssessment());
+        await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 7, "the agents and voters");
+        foreach (var (id, text) in new[] { ("waiting", Bookable), ("waiting-large", OverTheLimit), ("settling-large", OverTheLimit) })
+            claims[id] = await portal.SubmitClaimAsync(new Claim(id, "ada", [new(text)]), Cancel);
+        var questions = await QuestionsAsync(3);
+
+        // One claim is paid before the deployment, by a process without the ledger, so its booking waits.
+        await payments.StopAsync(Cancel);
+        var payer = await street.StartAsync(
+            "payments",
+            services => services.AddSingleton<IBank>(new Bank("v1", orders)).AddAgent<Payer>(Claims.Contracts.Agents.Payer)
+        );
+        await ApproveAsync(questions.Where(question => question.RunId == claims["settling-large"]));
+        await UntilAsync(() => Task.FromResult(!orders.IsEmpty), "the first payout");
+        await Task.WhenAll(payer.StopAsync(Cancel), assessment.StopAsync(Cancel));
+
+        await street.StartAsync(
+            "payments",
+            services =>
+            {
+                AddPayments(services);
+                NextClaimsRelease.AddPayerV2(services, new Bank("v2", orders));
+            }
+        );
+        await street.StartAsync("assessment", NextClaimsRelease.AddAssessment);
+
+        // The answers are to the questions of the first release.
+        await ApproveAsync(questions.Where(question => question.RunId != claims["settling-large"]));
+        (await EndsAsync()).ShouldBe(["waiting completed", "waiting-large failed", "settling-large failed"], ignoreOrder: true);
+        claims.Clear();
+        foreach (var (id, text) in new[] { ("new", Bookable), ("new-large", OverTheLimit) })
+            claims[id] = await portal.SubmitAsync(
+                NextClaimsRelease.ClaimContract,
+                new(id, "bo", [new(text, "en")], "EUR"),
+                plan: plan => plan.Within(TimeSpan.FromDays(30)),
+                cancellationToken: Cancel
+            );
+        await ApproveAsync(await QuestionsAsync(2));
+        (await EndsAsync()).ShouldBe(["new completed", "new-large failed"], ignoreOrder: true);
+
+        orders.ShouldBe(
+            [
+                "v1 pays waiting",
+                "v1 pays waiting-large",
+                "v1 reverses waiting-large",
+                "v1 pays settling-large",
+                "v1 reverses settling-large",
+                "v2 pays new",
+                "v2 pays new-large",
+                "v2 reverses new-large",
+            ],
+            ignoreOrder: true
+        );
+        (await ledger.ReadAsync("SELECT \"ClaimId\" || ' ' || \"Cents\" FROM \"Entries\" ORDER BY 1")).ShouldBe([
+            "new 82000",
+            "waiting 82000",
+        ]);
+    }
+
+    private static Task UntilAsync(Func<Task<bool>> condition, string what) =>
+        Eventually.Until(condition, TimeSpan.FromSeconds(30), what, Cancel);
+
+    private void AddPayments(IServiceCollection services) =>
+        services.AddSingleton<IBank>(new Bank("v1", orders)).AddPayments(db => db.UseNpgsql(ledger));
+
+    private async Task<IReadOnlyList<OpenQuestion>> QuestionsAsync(int count)
+    {
+        IReadOnlyList<OpenQuestion> open = [];
+        await UntilAsync(
+            async () => (open = await adjusters.GetQuestionsAsync(cancellationToken: Cancel)).Count == count,
+            $"{count} approvals"
+        );
+        open.ShouldAllBe(question => question.Assignee == "adjusters");
+        return open;
+    }
+
+    private Task ApproveAsync(IEnumerable<OpenQuestion> questions) =>
+        Task.WhenAll(
+            questions.Select(question => adjusters.AnswerAsync(question.RunId, question.StepId, question.QuestionId, true, "eve", Cancel))
+        );
+
+    private Task<string[]> EndsAsync() =>
+        Task.WhenAll(
+            claims.Select(async claim =>
+            {
+                var run = await portal.WaitAsync(claim.Value, TimeSpan.FromSeconds(30), Cancel);
+                return $"{claim.Key} {run.Status}";
+            })
+        );
+
+    /// <summary>Records every order, also one with a repeated key.</summary>
+    private sealed class Bank(string version, ConcurrentQueue<string> orders) : IBank
+    {
+        public Task<Receipt> PayAsync(string key, Payout payout, CancellationToken token)
+        {
+            orders.Enqueue($"{version} pays {payout.ClaimId}");
+            return Task.FromResult(new Receipt(payout.ClaimId));
+        }
+
+        public Task ReverseAsync(string key, Receipt receipt, CancellationToken token)
+        {
+            orders.Enqueue($"{version} reverses {receipt.Id}");
+            return Task.CompletedTask;
+        }
+    }
+}
