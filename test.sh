@@ -39,13 +39,15 @@ Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer and P
                     locks       three minutes of kills and freezes among the holders of locks
                     broker      a broker that is away for ten minutes
                     step        a step of five minutes
-                    properties  30,000 random courses of runs and ballots, 3,000 replays of records
-                    simulation  20,000 simulated courses of events, or as many as fifty minutes allow
+                    properties  30,000 random courses of runs and ballots, 3,000 replays of records, and the large
+                                counts of other tests of ballots and conversations
+                    simulation  20,000 simulated courses of events, or as many as fifty minutes allow; every planted bug
                     versions    processes of each release beside today's
                     day         workers away, too few and of two versions
                     compose     the manual's commands that need Docker Compose or minutes
                     overlap     variants of what the ordinary run shows once: the sample's workers killed, a frozen
-                                broker node, every route of the monitor in every theme and width
+                                broker node, a service killed around every commit, long chains of runs on servers,
+                                every route of the monitor in every theme and width
                     mcp         the MCP conformance suite and the TypeScript client, on a Node.js from npm
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers

@@ -44,14 +44,24 @@ public sealed class World : IAsyncDisposable
     /// <summary>The ledger's.</summary>
     public NpgsqlDataSource Ledger { get; }
 
-    public static Task<World> StartAsync(int brokerNodes, CancellationToken ct) => StartAsync(Broker.StartAsync(brokerNodes, ct), ct);
+    public static Task<World> StartAsync(int brokerNodes, CancellationToken ct) =>
+        StartAsync(Broker.StartAsync(brokerNodes, ct), StartOwnPostgresAsync(ct), ct);
 
     /// <summary>For a suite that hits the product's processes only.</summary>
-    public static Task<World> WithUndisturbedBrokerAsync(CancellationToken ct) => StartAsync(Broker.UndisturbedAsync(ct), ct);
+    public static Task<World> WithUndisturbedBrokerAsync(CancellationToken ct) =>
+        StartAsync(Broker.UndisturbedAsync(ct), SharesPostgres ? TestServers.Postgres(ct) : StartOwnPostgresAsync(ct), ct);
 
-    private static async Task<World> StartAsync(Task<Broker> broker, CancellationToken ct)
+    /// <summary>A short form uses the database server of the test run. A long form needs one that vacuums its tables.</summary>
+    private static bool SharesPostgres =>
+        Environment.GetEnvironmentVariable("COORDINATION_TEST_POSTGRES") is { Length: > 0 }
+        && Environment.GetEnvironmentVariable("COORDINATION_FAULTS") != "long";
+
+    private static Task<PostgresServer> StartOwnPostgresAsync(CancellationToken ct) =>
+        TestServers.StartDedicatedPostgresAsync(ct, durable: true, hostNetwork: true);
+
+    private static async Task<World> StartAsync(Task<Broker> broker, Task<PostgresServer> postgres, CancellationToken ct)
     {
-        var (postgres, outside) = (TestServers.StartDedicatedPostgresAsync(ct, durable: true, hostNetwork: true), TestServers.Postgres(ct));
+        var outside = TestServers.Postgres(ct);
         await Task.WhenAll(broker, postgres, outside);
         var (database, ledger) = (await (await postgres).NewDatabaseAsync(ct: ct), await (await outside).NewDatabaseAsync(ct: ct));
         var world = new World(await broker, await postgres, await outside, database, ledger);
@@ -70,7 +80,10 @@ public sealed class World : IAsyncDisposable
         await Store.DisposeAsync();
         await Ledger.DisposeAsync();
         await Broker.DisposeAsync();
-        await Postgres.DisposeAsync();
+        if (Postgres != ledgerServer)
+        {
+            await Postgres.DisposeAsync();
+        }
     }
 
     private static async Task ExecuteAsync(NpgsqlDataSource source, string sql, CancellationToken ct)

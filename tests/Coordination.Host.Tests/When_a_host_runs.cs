@@ -243,27 +243,36 @@ public sealed class When_a_host_runs : IAsyncLifetime
             );
     }
 
-    [Theory]
-    [InlineData("runs show 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("runs watch 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("runs watch 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 --feed")]
-    [InlineData("runs cancel 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("runs answer 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 a q true")]
-    [InlineData("effects resolve 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 K7QX happened")]
-    [InlineData("journal show 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("journal verify 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("timers cancel 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("agents show nobody")]
-    [InlineData("stop run 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11")]
-    [InlineData("dead-letters show 4711")]
-    [InlineData("dead-letters retry 4711")]
-    [InlineData("dead-letters discard 4711 --because x --yes")]
-    public async Task What_is_not_there_ends_with_4(string command)
+    [Fact]
+    public async Task What_is_not_there_ends_with_4()
     {
-        var typed = await AskAsync(command);
+        const string Id = "6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11";
+        string[] commands =
+        [
+            $"runs show {Id}",
+            $"runs watch {Id}",
+            $"runs watch {Id} --feed",
+            $"runs cancel {Id}",
+            $"runs answer {Id} a q true",
+            $"effects resolve {Id} K7QX happened",
+            $"journal show {Id}",
+            $"journal verify {Id}",
+            $"timers cancel {Id}",
+            "agents show nobody",
+            $"stop run {Id}",
+            "dead-letters show 4711",
+            "dead-letters retry 4711",
+            "dead-letters discard 4711 --because x --yes",
+        ];
 
-        typed.ExitCode.ShouldBe(ExitCode.NotFound);
-        typed.Error.ShouldContain("There is no");
+        // A theory would start a host for each command.
+        foreach (var command in commands)
+        {
+            var typed = await AskAsync(command);
+
+            typed.ExitCode.ShouldBe(ExitCode.NotFound, command);
+            typed.Error.ShouldContain("There is no", customMessage: command);
+        }
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Coordination.Host.CommandLine;
 using Coordination.Sagas.Tests.Consensus;
 using Coordination.Sagas.Tests.Consensus.Reference;
+using Coordination.Testing;
 
 namespace Coordination.Host.Tests;
 
@@ -99,7 +100,7 @@ public sealed class When_a_policy_is_tried
     public async Task Random_ballots_have_the_outcome_of_the_rule()
     {
         var random = new Random(2);
-        for (var i = 0; i < 1_000; i++)
+        for (var i = 0; i < TestSize.Of(100, full: 1_000); i++)
         {
             var ballot = RandomBallots.Next(random);
             var expected = ballot.Decide();

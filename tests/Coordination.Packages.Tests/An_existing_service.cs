@@ -27,15 +27,23 @@ public sealed class An_existing_service(An_existing_service.Built shop) : IClass
         static string[] Own(string output) => [.. output.Split('\n').Where(line => line.StartsWith("own ", StringComparison.Ordinal))];
     }
 
-    /// <summary>The commits are those of the intent, the application's row, the outcome, the result, and the run's transition with the event.</summary>
+    /// <summary>The commits are those of the application's row, and of the run's transition with the event.</summary>
     [Theory, Trait("req", "IDM-03")]
-    [InlineData("E1:1")]
     [InlineData("E2:1")]
+    [InlineData("S3:2")]
+    public Task That_is_killed_after_a_commit_writes_one_row_and_publishes_under_one_message_id(string failpoint) =>
+        ShouldSurviveAsync(failpoint);
+
+    /// <summary>The commits are those of the intent, the outcome, the result, and the run's transition.</summary>
+    [Theory, Trait("req", "IDM-03"), Trait("long", "overlap")]
+    [InlineData("E1:1")]
     [InlineData("E3:1")]
     [InlineData("W4:1")]
     [InlineData("S2:2")]
-    [InlineData("S3:2")]
-    public async Task That_is_killed_around_a_commit_writes_one_row_and_publishes_under_one_message_id(string failpoint)
+    public Task That_is_killed_around_another_commit_writes_one_row_and_publishes_under_one_message_id(string failpoint) =>
+        ShouldSurviveAsync(failpoint);
+
+    private async Task ShouldSurviveAsync(string failpoint)
     {
         var order = Guid.NewGuid();
         await shop.KillAsync(failpoint, "--guest=after", $"--order={order}");

@@ -5,13 +5,22 @@ namespace Coordination.Simulation.Tests;
 [Trait("tier", "ci")]
 public sealed class When_a_bug_is_planted
 {
+    // Finding these takes more seeds than finding all the others.
+    private static readonly string[] Rare = ["guards-without-effect", "claim-without-lease", "lease-shorter-than-publish"];
+
     [Fact]
-    public async Task It_is_found_whichever_it_is()
+    public Task It_is_found() => ShouldBeFoundAsync([.. Bugs.All.Keys.Except(Rare)]);
+
+    [Fact]
+    [Trait("long", "simulation")]
+    public Task It_is_found_although_few_seeds_show_it() => ShouldBeFoundAsync(Rare);
+
+    private static async Task ShouldBeFoundAsync(string[] bugs)
     {
         // One process for all of them: starting one takes as long as finding most of them.
-        var output = await SimulationProcess.OutputAsync("--bug", "all", "--seeds", "1-1000");
+        var output = await SimulationProcess.OutputAsync("--bug", string.Join(',', bugs), "--seeds", "1-1000");
 
-        Bugs.All.Keys.Where(bug => !output.Contains($"\n{bug}: seeds ", StringComparison.Ordinal)).ShouldBeEmpty(output);
-        Bugs.All.Keys.Where(bug => output.Contains($"\n{bug}: seeds 1000 violated 0 ", StringComparison.Ordinal)).ShouldBeEmpty(output);
+        bugs.Where(bug => !output.Contains($"\n{bug}: seeds ", StringComparison.Ordinal)).ShouldBeEmpty(output);
+        bugs.Where(bug => output.Contains($"\n{bug}: seeds 1000 violated 0 ", StringComparison.Ordinal)).ShouldBeEmpty(output);
     }
 }

@@ -14,6 +14,7 @@ public sealed class When_everything_fails
 {
     private static readonly int Seeds = Setting("SIMULATION_SEEDS", 2_000);
     private static readonly int First = Setting("SIMULATION_FIRST", 1);
+    private static readonly Lazy<Task<SimulationReport>> Traced = new(() => SimulationProcess.RunAsync("--seeds", "1-25", "--trace"));
 
     [Fact]
     [Trait("req", "OBX-01"), Trait("req", "OBX-02")]
@@ -35,7 +36,7 @@ public sealed class When_everything_fails
     [Trait("tier", "ci")]
     public async Task The_same_seeds_happen_the_same_way_again()
     {
-        var both = await Task.WhenAll(SimulationProcess.RunAsync("--seeds", "1-25"), SimulationProcess.RunAsync("--seeds", "1-25"));
+        var both = await Task.WhenAll(Traced.Value, SimulationProcess.RunAsync("--seeds", "1-25"));
         both[1].Hash.ShouldBe(both[0].Hash);
         both[0].Seeds.ShouldBe(25);
     }
@@ -45,7 +46,7 @@ public sealed class When_everything_fails
     public async Task Runs_still_complete_and_are_compensated()
     {
         // The invariants would also hold if every step failed at once.
-        var trace = await SimulationProcess.OutputAsync("--seeds", "1-25", "--trace");
+        var trace = (await Traced.Value).Output;
         trace.ShouldContain("run.completed.v1");
         trace.ShouldContain("effect undo");
         trace.ShouldContain("works under lock");

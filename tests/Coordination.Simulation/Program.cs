@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using Coordination.Simulation;
 
-// Coordination.Simulation [--seeds FROM-TO] [--bug NAME] [--seconds LIMIT] [--trace] [--stop]
+// Coordination.Simulation [--seeds FROM-TO] [--bug NAME[,NAME…]] [--seconds LIMIT] [--trace] [--stop]
 // One line per violated seed, one summary at the end; exit code 1 when a seed was violated.
-// With --bug all each of them is looked for until a seed shows it: one summary per bug.
+// With --bug all, or with several names, each of them is looked for until a seed shows it: one summary per bug.
 if (!Pump.UseOneThread())
 {
     Console.Error.WriteLine("Start with DOTNET_PROCESSOR_COUNT=1: the order of events depends on it.");
@@ -17,8 +17,9 @@ var range = (Option("--seeds") ?? "1-100").Split('-').Select(n => int.Parse(n, C
 var limit = TimeSpan.FromSeconds(double.Parse(Option("--seconds") ?? "3600", CultureInfo.InvariantCulture));
 var trace = args.Contains("--trace") ? (Action<string>)Console.WriteLine : null;
 
-if (Option("--bug") == "all")
-    return Bugs.All.Count(bug => Run(bug.Value, bug.Key + ": ", stop: true) > 0) == Bugs.All.Count ? 1 : 0;
+var bugs = Option("--bug") == "all" ? Bugs.All.Keys.ToArray() : Option("--bug")?.Split(',');
+if (bugs is { Length: > 1 })
+    return bugs.Count(bug => Run(Bugs.Find(bug), bug + ": ", stop: true) > 0) == bugs.Length ? 1 : 0;
 return Run(Option("--bug") is { } name ? Bugs.Find(name) : Bug.None, "", args.Contains("--stop")) > 0 ? 1 : 0;
 
 int Run(Bug bug, string about, bool stop)

@@ -1,3 +1,5 @@
+using Coordination.Testing;
+
 namespace Coordination.TestRun;
 
 /// <summary>A form of the tests that takes too long for every day: each by itself, in under an hour.</summary>
@@ -83,13 +85,30 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
             Part.Where("kind=counterexample")
         )
         {
-            Environment = With("COORDINATION_PROPERTY_ITERATIONS", "30000"),
+            Environment = With(TestSize.Variable, "30000"),
+        },
+        new(
+            "properties",
+            "1,000 ballots with sealed votes, and 1,000 with a dissent",
+            EndToEnd,
+            ["-class", "*.Sealed_votes", "-class", "*.The_refund_case"]
+        )
+        {
+            Environment = With(TestSize.Variable, "30000"),
+        },
+        new("properties", "1,000 random ballots on the command line", "Coordination.Host.Tests", ["-class", "*.When_a_policy_is_tried"])
+        {
+            Environment = With(TestSize.Variable, "30000"),
+        },
+        new("properties", "300 random conversations", "Coordination.Models.Tests", ["-class", "*.Any_conversation"])
+        {
+            Environment = With("COORDINATION_CONVERSATIONS", "15"),
         },
         new(
             "simulation",
             "20,000 simulated courses of events, or as many as fifty minutes allow",
             "Coordination.Simulation.Tests",
-            ["-class", "*.When_everything_fails"]
+            ["-class", "*.When_everything_fails", "-class", "*.When_a_bug_is_planted"]
         )
         {
             Environment = With("SIMULATION_SEEDS", "20000"),
@@ -109,7 +128,8 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
             Environment = With("COORDINATION_COMPOSE", "1"),
         },
         new("overlap", "a test's own broker, stopped and killed", "Coordination.Testing.Tests", Part.Where("long=overlap")),
-        new("overlap", "the sample's workers killed on servers", EndToEnd, Part.Where("long=overlap")),
+        new("overlap", "the sample's workers killed, and long chains of runs, on servers", EndToEnd, Part.Where("long=overlap")),
+        new("overlap", "an existing service killed around every commit", "Coordination.Packages.Tests", Part.Where("long=overlap")),
         new("overlap", "a frozen node of a broker cluster", "Coordination.Edges.Tests", Part.Where("long=overlap"))
         {
             NeedsContainers = true,

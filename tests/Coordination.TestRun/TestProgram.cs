@@ -15,11 +15,15 @@ internal sealed record TestProgram(string Name, string File)
         "Coordination.EndToEnd.Tests",
         "Coordination.Host.Tests",
         "Coordination.Workers.Tests",
+        "Coordination.Packages.Tests",
+        "Coordination.Compatibility.Tests",
+        "Coordination.Simulation.Tests",
+        "Coordination.Models.Tests",
         "Coordination.Persistence.Tests",
         "Coordination.Edges.Tests",
-        "Coordination.Packages.Tests",
-        "Coordination.Testing.Tests",
-        "Coordination.Simulation.Tests",
+        "Coordination.Mcp.Tests",
+        "Coordination.Contracts.Tests",
+        "Coordination.TicketTriage.Tests",
     ];
 
     /// <summary>Whether those of its tests that run alone leave the processors idle: they wait for servers that come and go.</summary>

@@ -15,7 +15,7 @@ using RabbitMQ.Client.Events;
 namespace Coordination.EndToEnd.Tests.Ballots;
 
 /// <summary>
-/// Two of three have voted in a thousand ballots. Everything a voter could look at is searched for a word that stands in every vote and nowhere else: all that
+/// Two of three have voted in each of many ballots. Everything a voter could look at is searched for a word that stands in every vote and nowhere else: all that
 /// passes through the broker but the host's own queue, the views, everything logged by host and workers, traces and metrics. Tables are searched, too: votes have to be
 /// kept somewhere, and are not sealed against whoever may read that place.
 /// </summary>
@@ -23,8 +23,8 @@ namespace Coordination.EndToEnd.Tests.Ballots;
 [Trait("kind", "security")]
 public sealed class Sealed_votes
 {
-    private const int Ballots = 1_000;
     private const string Secret = "quokka-";
+    private static readonly int Ballots = TestSize.Of(100, full: 1_000);
 
     /// <summary>Says a word of its own in every place of its answer.</summary>
     private sealed class Voter(Gate gate) : IVoter

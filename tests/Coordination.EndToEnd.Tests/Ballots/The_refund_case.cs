@@ -11,7 +11,7 @@ namespace Coordination.EndToEnd.Tests.Ballots;
 [Trait("needs", "servers")]
 public sealed class The_refund_case
 {
-    private const int Ballots = 1_000;
+    private static readonly int Ballots = TestSize.Of(100, full: 1_000);
 
     private sealed class Refunder : IVoter
     {
@@ -28,7 +28,7 @@ public sealed class The_refund_case
     [Fact]
     [Trait("req", "VOTE-07")]
     [Trait("req", "VOTE-17")]
-    public async Task Is_never_paid_without_a_person_in_a_thousand_ballots()
+    public async Task Is_never_paid_without_a_person_in_any_of_many_ballots()
     {
         var ct = TestContext.Current.CancellationToken;
         var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);

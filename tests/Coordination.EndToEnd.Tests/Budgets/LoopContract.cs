@@ -4,10 +4,18 @@ using static Coordination.EndToEnd.Tests.Budgets.Spenders;
 namespace Coordination.EndToEnd.Tests.Budgets;
 
 [Trait("tier", "ci")]
-public sealed class A_loop_in_a_file() : LoopContract(onServers: false);
+public sealed class A_loop_in_a_file() : LoopContract(onServers: false)
+{
+    [Fact]
+    public Task Is_not_seen_in_polling_paging_batches_or_work_with_effects() => ShouldNotBeSeenInOrdinaryWorkAsync();
+}
 
 [Trait("needs", "servers")]
-public sealed class A_loop_on_servers() : LoopContract(onServers: true);
+public sealed class A_loop_on_servers() : LoopContract(onServers: true)
+{
+    [Fact, Trait("long", "overlap")]
+    public Task Is_not_seen_in_polling_paging_batches_or_work_with_effects() => ShouldNotBeSeenInOrdinaryWorkAsync();
+}
 
 [Trait("req", "LCK-08")]
 public abstract class LoopContract(bool onServers)
@@ -32,8 +40,7 @@ public abstract class LoopContract(bool onServers)
         fleet.Calls.Count.ShouldBe(4 * 50 + 3);
     }
 
-    [Fact]
-    public async Task Is_not_seen_in_polling_paging_batches_or_work_with_effects()
+    private protected async Task ShouldNotBeSeenInOrdinaryWorkAsync()
     {
         await using var fleet = await StartAsync(onServers);
 

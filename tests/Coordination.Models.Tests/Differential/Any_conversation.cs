@@ -13,7 +13,7 @@ namespace Coordination.Models.Tests.Differential;
 [Trait("tier", "ci")]
 public sealed class Any_conversation
 {
-    private static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COORDINATION_CONVERSATIONS") ?? "15");
+    private static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COORDINATION_CONVERSATIONS") ?? "6");
 
     public enum Way
     {

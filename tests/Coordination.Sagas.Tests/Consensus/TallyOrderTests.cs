@@ -1,5 +1,6 @@
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Tests.Consensus.Reference;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
@@ -15,7 +16,8 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
     public void The_same_votes_in_any_order_have_one_outcome()
     {
         var random = new Random(4);
-        for (var i = 0; i < 20_000; i++)
+        var ballots = TestSize.Of(2_000, full: 20_000);
+        for (var i = 0; i < ballots; i++)
         {
             // Without times the order given is the order that counts; with them it says nothing.
             var ballot = Recorded(RandomBallots.Next(random), at: _ => Noon.AddSeconds(random.Next(3)));
@@ -41,7 +43,7 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
     {
         var random = new Random(5);
         var (ballots, closed) = (0, 0);
-        while (ballots < 300)
+        while (ballots < TestSize.Of(60, full: 300))
         {
             var ballot = RandomBallots.Next(random) with { DeadlinePassed = false };
             if (ballot.Electorate.Count < 5)
@@ -56,7 +58,7 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
             }
         }
         output.WriteLine($"{ballots} ballots in 120 orders; {closed} prefixes were not open.");
-        closed.ShouldBeGreaterThan(10_000);
+        closed.ShouldBeGreaterThan(ballots * 100 / 3);
     }
 
     [Fact]

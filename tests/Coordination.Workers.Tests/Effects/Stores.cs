@@ -41,12 +41,23 @@ public sealed class Effects_on_SQLite : EffectContract
 [Trait("depends", "server-version")]
 public sealed class Effects_on_PostgreSQL : EffectContract
 {
+    // The run's shared template has the ballots' tables too, which the tests of decisions create themselves.
+    private static readonly Lazy<Task<string>> Template = new(async () =>
+    {
+        var database = await (await TestServers.Postgres(CancellationToken.None)).NewDatabaseAsync(ct: CancellationToken.None);
+        await using var migrated = await WorkerNode.CreateAsync(
+            services => services.AddPostgresStore(options => options.ConnectionString = database),
+            "template"
+        );
+        return database;
+    });
+
     private string connection = "";
 
     public override async ValueTask InitializeAsync()
     {
         var server = await TestServers.Postgres(TestContext.Current.CancellationToken);
-        connection = await server.NewDatabaseAsync(ct: TestContext.Current.CancellationToken);
+        connection = await server.NewDatabaseAsync(await Template.Value, TestContext.Current.CancellationToken);
     }
 
     private protected override void UseStore(IServiceCollection services) =>
