@@ -7,12 +7,13 @@ using Coordination.Contracts.V1;
 namespace Coordination.Contracts;
 
 /// <summary>
-/// Walks a body beside the shape its contract has and notes every member that is unknown, missing, null or of another type. Agents' own
-/// data is walked too: what no database can keep as JSON (half characters, U+0000, numbers beyond a double) is refused here, at the door.
+/// Validates a body against the shape of its contract, and records every member that is unknown, missing, null or of the wrong type. It
+/// also validates agents' own data, and refuses what a database cannot store as JSON: lone surrogates, U+0000 and numbers outside the range
+/// of a double.
 /// </summary>
 internal sealed class BodyCheck
 {
-    /// <summary>Enough to mend a message; a hostile one could otherwise make us write a book.</summary>
+    /// <summary>Enough to correct a message. The limit keeps a malicious body from producing an unbounded report.</summary>
     internal const int MaxProblems = 100;
 
     private const int MaxNumberLength = 64;
@@ -177,7 +178,7 @@ internal sealed class BodyCheck
 
     private void VisitText(JsonElement value)
     {
-        // Without an escape there is neither a half character (the body is UTF-8) nor U+0000 (JSON forbids it raw).
+        // Without an escape, the text has neither a lone surrogate (the body is UTF-8) nor U+0000 (JSON forbids it unescaped).
         if (JsonMarshal.GetRawUtf8Value(value).IndexOf((byte)'\\') < 0)
         {
             return;

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.Contracts;
 
-/// <summary>What JSON a contract type takes, derived from the same type information the serializer uses.</summary>
+/// <summary>The JSON shape that a contract type accepts, derived from the serializer's type information.</summary>
 internal sealed class BodyShape
 {
     private static readonly ConcurrentDictionary<Type, BodyShape> Known = new();
@@ -13,13 +13,13 @@ internal sealed class BodyShape
 
     public ShapeKind Kind { get; }
 
-    /// <summary>Members of an object, by wire name.</summary>
+    /// <summary>The members of an object, by their JSON names.</summary>
     public Dictionary<string, Member> Members { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What a list or map holds.</summary>
+    /// <summary>The shape of the elements of a list or map.</summary>
     public BodyShape? Element { get; private set; }
 
-    /// <summary>The shape of a type that <see cref="ContractJson"/> knows.</summary>
+    /// <summary>Returns the shape of a type that <see cref="ContractJson"/> supports.</summary>
     public static BodyShape Of(Type type) => Known.TryGetValue(type, out var shape) ? shape : Known.GetOrAdd(type, Build(type));
 
     private static BodyShape Build(Type declared)
@@ -78,6 +78,6 @@ internal enum ShapeKind
     /// <summary>A number within the range of a double.</summary>
     Number,
 
-    /// <summary>Any JSON: an agent's own data.</summary>
+    /// <summary>Any JSON, such as an agent's own data.</summary>
     Free,
 }

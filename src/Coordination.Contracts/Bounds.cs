@@ -1,6 +1,6 @@
 namespace Coordination.Contracts;
 
-/// <summary>Every number the rules of version 1 use; the messages' comments and docs/reference/contracts.md name them.</summary>
+/// <summary>The limits that version 1 validates. The comments of the messages and docs/reference/contracts.md repeat them.</summary>
 internal static class Bounds
 {
     public const int Steps = 1000;
@@ -27,7 +27,7 @@ internal static class Bounds
     public const int McpServers = 20;
     public const int McpServerNameLength = 32;
 
-    /// <summary>One announced JSON Schema.</summary>
+    /// <summary>The size of one announced JSON Schema.</summary>
     public const int SchemaBytes = 32 * 1024;
 
     /// <summary>1 hour.</summary>
@@ -39,8 +39,10 @@ internal static class Bounds
     /// <summary>30 days.</summary>
     public const long DeadlineMs = 2_592_000_000;
 
-    /// <summary>Locks and shared records of one step or run.</summary>
+    /// <summary>The last millisecond of the year 9999.</summary>
     public const long StartAtUnixMs = 253_402_300_799_999;
+
+    /// <summary>The number of locks and shared records of one step or run.</summary>
     public const int Locks = 8;
     public const int LockNameLength = 200;
 
@@ -48,24 +50,24 @@ internal static class Bounds
     public const long HoldMs = 86_400_000;
     public const int FairnessKeyLength = 100;
 
-    /// <summary>Labels of one submission.</summary>
+    /// <summary>The number of labels of one submission.</summary>
     public const int Labels = 8;
     public const int LabelKeyLength = 64;
     public const int LabelValueLength = 200;
 
-    /// <summary>Agents one step is asked of.</summary>
+    /// <summary>The number of agents that may execute one step.</summary>
     public const int AgentsOfStep = 9;
 
-    /// <summary>Members that have to be equal for answers to be.</summary>
+    /// <summary>The number of members that an agreement may compare.</summary>
     public const int FieldsOfAgreement = 20;
 
-    /// <summary>Levels below the first run of a tree.</summary>
+    /// <summary>The number of levels below a root run.</summary>
     public const int CallDepth = 15;
 
-    /// <summary>Runs below the first run of a tree.</summary>
+    /// <summary>The number of runs below a root run.</summary>
     public const int CalledRuns = 1000;
 
-    /// <summary>The shortest time to vote: 100 ms.</summary>
+    /// <summary>The shortest voting period, 100 ms.</summary>
     public const long VotingMs = 100;
 
     public const int Electors = 100;
@@ -76,22 +78,22 @@ internal static class Bounds
     public const int Explanation = 500;
     public const int WordLength = 200;
 
-    /// <summary>Name and version of a policy.</summary>
+    /// <summary>The length of a policy's name and version.</summary>
     public const int PolicyLength = 100;
 
-    /// <summary>The sealed vote, two rounds of debate, and one round more of each after an extension.</summary>
+    /// <summary>Covers the sealed vote, two rounds of debate, and one more round for each after an extension.</summary>
     public const int Rounds = 10;
 
     public const int Attempts = 20;
     public const long BaseDelayMs = 3_600_000;
     public const long MaxDelayMs = 86_400_000;
 
-    /// <summary>Things a step's output lacks.</summary>
+    /// <summary>The number of missing items that a step may report.</summary>
     public const int MissingOfStep = 20;
 
-    /// <summary>Things a run's outputs lack.</summary>
+    /// <summary>The number of missing items that a run may report.</summary>
     public const int MissingOfRun = 100;
 
-    /// <summary>Characters of one of them, with the step's id before it in a run's.</summary>
+    /// <summary>The length of a missing item, including the step id that prefixes it in a run's list.</summary>
     public const int MissingLength = 600;
 }

@@ -5,15 +5,15 @@ using System.Text.Json;
 namespace Coordination.Contracts;
 
 /// <summary>
-/// One form for all spellings of the same JSON: members sorted by name, no white space, text in Unicode NFC, numbers without exponent, leading plus or
-/// trailing zeros (<c>1e2</c>, <c>100.0</c> and <c>100</c> are the same). Hashes of arguments and scopes are made from it.
-/// Normalization follows Unicode 14.0 in every process, with or without ICU.
+/// Writes equivalent JSON in one canonical form: members sorted by name, no white space, text in Unicode NFC, and numbers without an
+/// exponent, a leading plus or trailing zeros (<c>1e2</c>, <c>100.0</c> and <c>100</c> are equal). Hashes of arguments and scopes are
+/// computed from this form. Normalization follows Unicode 14.0 in every process, with or without ICU.
 /// </summary>
 public static class CanonicalJson
 {
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>The value in that form, in UTF-8.</summary>
+    /// <summary>Returns the canonical form of a value in UTF-8.</summary>
     public static byte[] Of(JsonElement value) => WithText(value, Nfc.Of);
 
     internal static byte[] WithText(JsonElement value, Func<string, string> normalize)
@@ -65,7 +65,9 @@ public static class CanonicalJson
         }
     }
 
-    /// <summary>Digits and a decimal point only, exactly: no detour over binary floating point, which would make two amounts meet.</summary>
+    /// <summary>
+    /// Writes a number exactly, in plain decimal notation. Converting it to binary floating point could make two different amounts equal.
+    /// </summary>
     private static string Number(string raw)
     {
         var negative = raw[0] == '-';
@@ -75,7 +77,7 @@ public static class CanonicalJson
         var exponent = exponentAt < 0 ? 0 : Exponent(raw.Substring(exponentAt + 1));
         if (exponent is < -1_000 or > 1_000)
         {
-            // Nobody's amount; kept as it is rather than written out.
+            // No real amount has such an exponent, so the number is not expanded.
             return raw;
         }
 

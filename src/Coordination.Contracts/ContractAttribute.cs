@@ -1,18 +1,18 @@
 namespace Coordination.Contracts;
 
 /// <summary>
-/// Names the wire contract of a message. The name and <see cref="Major"/> never change once released; a breaking change is a new type
-/// with the next major. <see cref="Minor"/> rises with every additive, optional change.
+/// Declares the name and version of a message contract. The name and <see cref="Major"/> never change after a release; a breaking change is
+/// a new type with the next major version. <see cref="Minor"/> increases with every additive, optional change.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class ContractAttribute(string name, int major, int minor) : Attribute
 {
-    /// <summary>Kebab-case name, for example <c>run.submit</c>.</summary>
+    /// <summary>The name in kebab case, for example <c>run.submit</c>.</summary>
     public string Name { get; } = name;
 
-    /// <summary>Incompatible generation, from 1.</summary>
+    /// <summary>The major version, from 1. Different major versions are incompatible.</summary>
     public int Major { get; } = major;
 
-    /// <summary>Additive generation within the major, from 0.</summary>
+    /// <summary>The minor version, from 0. It counts the additive changes within the major version.</summary>
     public int Minor { get; } = minor;
 }

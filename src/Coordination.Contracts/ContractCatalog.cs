@@ -3,7 +3,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>Every message contract of this package. An explicit list: nothing becomes a contract by being in the assembly.</summary>
+/// <summary>Lists the message contracts of this package. The list is explicit: other types in the assembly are not contracts.</summary>
 public static class ContractCatalog
 {
     private static readonly Dictionary<string, ContractInfo> ById;
@@ -64,13 +64,13 @@ public static class ContractCatalog
         Names = new HashSet<string>(All.Select(contract => contract.Name), StringComparer.Ordinal);
     }
 
-    /// <summary>All contracts, in the order of a run's life.</summary>
+    /// <summary>All contracts, in the order in which a run uses them.</summary>
     public static IReadOnlyList<ContractInfo> All { get; }
 
-    /// <summary>The contract with this wire id, for example <c>run.submit.v1</c>; null when this build does not know it.</summary>
+    /// <summary>Returns the contract with the given id, for example <c>run.submit.v1</c>, or null if this build does not know it.</summary>
     public static ContractInfo? Find(string id) => ById.TryGetValue(id, out var contract) ? contract : null;
 
-    /// <summary>The contract of a message type.</summary>
+    /// <summary>Returns the contract of a message type.</summary>
     /// <exception cref="ArgumentException">The type is not a message of this package.</exception>
     public static ContractInfo For(Type type)
     {
@@ -89,17 +89,20 @@ public static class ContractCatalog
     /// <inheritdoc cref="For(Type)"/>
     public static ContractInfo For<T>() => For(typeof(T));
 
-    /// <summary>The contract under which this message is sent. It differs from that of its type for a submission with locks, shared records or a start time, and for a result with events.</summary>
+    /// <summary>
+    /// Returns the contract under which a message is sent. It differs from that of the message's type for a submission with locks, shared
+    /// records or a start time, and for a result with events.
+    /// </summary>
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
     public static ContractInfo Of(object message) =>
         message is SubmitRun { Plan.UsesLocks: true } or SubmitRun { StartAtUnixMs: not null } ? LockedSubmit
         : message is StepCompleted { Events.Count: > 0 } ? CompletedWithEvents
         : For(message.GetType());
 
-    /// <summary><c>run.submit.v2</c>, which hosts that do not know locks and start times cannot read.</summary>
+    /// <summary><c>run.submit.v2</c>, which hosts without support for locks and start times cannot read.</summary>
     internal static ContractInfo LockedSubmit { get; }
 
-    /// <summary><c>step.completed.v2</c>, which hosts that do not know events cannot read.</summary>
+    /// <summary><c>step.completed.v2</c>, which hosts without support for events cannot read.</summary>
     internal static ContractInfo CompletedWithEvents { get; }
 
     internal static bool KnowsName(string name) => Names.Contains(name);

@@ -1,12 +1,12 @@
 namespace Coordination.Contracts;
 
-/// <summary>A message contract as this build knows it.</summary>
-/// <param name="Type">The record that carries it.</param>
-/// <param name="Name">Kebab-case name, for example <c>run.submit</c>.</param>
-/// <param name="Major">Incompatible generation, from 1.</param>
-/// <param name="Minor">Additive generation within the major, from 0.</param>
+/// <summary>Describes a message contract of this build.</summary>
+/// <param name="Type">The record type of the message.</param>
+/// <param name="Name">The name in kebab case, for example <c>run.submit</c>.</param>
+/// <param name="Major">The major version, from 1. Different major versions are incompatible.</param>
+/// <param name="Minor">The minor version, from 0. It counts the additive changes within the major version.</param>
 public sealed record ContractInfo(Type Type, string Name, int Major, int Minor)
 {
-    /// <summary>Name and major on the wire, for example <c>run.submit.v1</c>.</summary>
+    /// <summary>The id on the wire, which consists of the name and the major version, for example <c>run.submit.v1</c>.</summary>
     public string Id => $"{Name}.v{Major}";
 }

@@ -4,21 +4,21 @@ using System.Text.Json.Serialization;
 
 namespace Coordination.Contracts;
 
-/// <summary>How messages look as JSON: camelCase, compact, UTF-8, optional members left out when they have no value.</summary>
+/// <summary>Serializes messages as compact UTF-8 JSON with camelCase names. Optional members without a value are omitted.</summary>
 public static class ContractJson
 {
     /// <summary>
-    /// The one set of JSON options, read-only. It knows the messages, <see cref="V1.RunPlan"/>, <see cref="V1.Problem"/>,
-    /// <see cref="Envelope"/>, JSON elements and the collections of these. Members it does not know are skipped: whether they may be there is
-    /// decided by <see cref="ContractReader"/>, which knows the sender's version.
+    /// The read-only serializer options. They support the messages, <see cref="V1.RunPlan"/>, <see cref="V1.Problem"/>,
+    /// <see cref="Envelope"/>, JSON elements and collections of these. Unknown members are skipped; <see cref="ContractReader"/>, which
+    /// knows the sender's version, decides whether they are allowed.
     /// </summary>
     public static JsonSerializerOptions Options { get; } = Create();
 
-    /// <summary>The body of a message. Not checked: the receiver's <see cref="ContractReader"/> does that.</summary>
+    /// <summary>Serializes a message without validating it. The receiver's <see cref="ContractReader"/> validates it.</summary>
     public static byte[] Serialize<T>(T message)
         where T : notnull => Serialize(message, message.GetType());
 
-    /// <summary>The body of a message of the given type.</summary>
+    /// <summary>Serializes a message of the given type.</summary>
     public static byte[] Serialize(object message, Type type) => JsonSerializer.SerializeToUtf8Bytes(message, Options.GetTypeInfo(type));
 
     private static JsonSerializerOptions Create()
@@ -31,7 +31,7 @@ public static class ContractJson
             RespectNullableAnnotations = true,
             RespectRequiredConstructorParameters = true,
             AllowDuplicateProperties = false,
-            // jsonb hands members back in its own order.
+            // PostgreSQL's jsonb reorders members.
             AllowOutOfOrderMetadataProperties = true,
             // Bodies are never pasted into HTML; escaping every non-ASCII character would cost up to six times the bytes.
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,

@@ -4,7 +4,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>Internal, so that generated members are no part of the public API. Options are those of <see cref="ContractJson"/>.</summary>
+/// <summary>Internal, so that generated members are not part of the public API. <see cref="ContractJson"/> defines the options.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(SubmitRun))]
 [JsonSerializable(typeof(SubmitRerun))]

@@ -7,8 +7,9 @@ using Coordination.Contracts.V1;
 namespace Coordination.Contracts;
 
 /// <summary>
-/// The door for message bodies. In this order: size, contract and version, JSON (UTF-8, depth, no member twice), shape (members known,
-/// required ones there, no null), then the message's own rules. Nothing is guessed or defaulted, and nothing that was received makes it throw.
+/// Validates and deserializes message bodies. It checks, in this order: size, contract and version, JSON (UTF-8, depth, no duplicate
+/// members), shape (no unknown, missing or null members), and the message's own rules. It never guesses or substitutes a value, and never
+/// throws because of the received data.
 /// </summary>
 public static class ContractReader
 {
@@ -16,11 +17,13 @@ public static class ContractReader
 
     private static readonly JsonSerializerOptions Reading = ForReading();
 
-    /// <summary>Reads one body.</summary>
-    /// <param name="contractId">Header <see cref="EnvelopeHeaders.Contract"/>.</param>
-    /// <param name="minor">Header <see cref="EnvelopeHeaders.Minor"/>: members we do not know pass only when it is higher than ours.</param>
+    /// <summary>Validates and deserializes one body.</summary>
+    /// <param name="contractId">The value of the header <see cref="EnvelopeHeaders.Contract"/>.</param>
+    /// <param name="minor">
+    /// The value of the header <see cref="EnvelopeHeaders.Minor"/>. Unknown members are allowed only if it is higher than this build's.
+    /// </param>
     /// <param name="body">The JSON text in UTF-8.</param>
-    /// <param name="limits">Bounds on the body.</param>
+    /// <param name="limits">The limits for the body.</param>
     public static ContractReading Read(string? contractId, string? minor, ReadOnlyMemory<byte> body, ContractLimits limits)
     {
         if (body.Length > limits.MaxBodyBytes)
@@ -32,7 +35,9 @@ public static class ContractReader
         return refusal ?? ReadBody(contract!, senderMinor, body, limits);
     }
 
-    /// <summary>What a receiver would refuse in a message that is about to be sent, its data included; empty when it may go.</summary>
+    /// <summary>
+    /// Validates a message and its data before it is sent. Returns the problems that a receiver would report, or an empty list.
+    /// </summary>
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
     public static IReadOnlyList<Problem> Check(object message)
     {
@@ -131,12 +136,14 @@ public static class ContractReader
         }
         catch (InvalidOperationException)
         {
-            // The only text nobody looked at before: a member name.
+            // Member names are the only text that has not been checked yet.
             return Refused(contract, "body", "has half of a surrogate pair in a member name: send whole characters.");
         }
     }
 
-    /// <summary>The JSON parser does not look into strings; a broken one would surface only when it is used.</summary>
+    /// <summary>
+    /// Checks the encoding. The JSON parser does not validate strings, so an invalid one would fail only when it is read.
+    /// </summary>
     private static void RequireUtf8(ReadOnlyMemory<byte> body)
     {
         var bytes = MemoryMarshal.TryGetArray(body, out var segment) ? segment : new ArraySegment<byte>(body.ToArray());

@@ -2,34 +2,36 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>What came of reading a body: a message that keeps every rule, or the reason it was refused.</summary>
+/// <summary>The result of reading a body: a valid message, or the reasons why it was refused.</summary>
 public sealed record ContractReading
 {
-    /// <summary>The message; null when refused.</summary>
+    /// <summary>The message, or null if it was refused.</summary>
     public object? Message { get; init; }
 
-    /// <summary>The contract it claims, when this build knows it.</summary>
+    /// <summary>The contract that the message declares, if this build knows it.</summary>
     public ContractInfo? Contract { get; init; }
 
-    /// <summary>The first problem's <see cref="ReasonCode"/>; null when accepted.</summary>
+    /// <summary>The <see cref="ReasonCode"/> of the first problem, or null if the message was accepted.</summary>
     public string? Reason => Problems.Count == 0 ? null : Problems[0].Code;
 
-    /// <summary>Everything that is wrong; empty when accepted.</summary>
+    /// <summary>The validation errors. Empty if the message was accepted.</summary>
     public IReadOnlyList<Problem> Problems { get; init; } = [];
 
-    /// <summary>Whether there is a message to handle.</summary>
+    /// <summary>Whether the message was accepted.</summary>
     public bool Ok => Message is not null;
 }
 
-/// <summary>What came of reading the envelope headers: an envelope, or everything that is wrong with them.</summary>
+/// <summary>The result of reading the envelope headers: an envelope, or the validation errors.</summary>
 public sealed record EnvelopeReading
 {
-    /// <summary>The envelope; null when a header is missing or malformed.</summary>
+    /// <summary>The envelope, or null if a header is missing or malformed.</summary>
     public Envelope? Envelope { get; init; }
 
-    /// <summary>Everything that is wrong, code <see cref="ReasonCode.ContractInvalid"/>; empty when accepted.</summary>
+    /// <summary>
+    /// The validation errors, with the code <see cref="ReasonCode.ContractInvalid"/>. Empty if the envelope was accepted.
+    /// </summary>
     public IReadOnlyList<Problem> Problems { get; init; } = [];
 
-    /// <summary>Whether the envelope can be used.</summary>
+    /// <summary>Whether the envelope was accepted.</summary>
     public bool Ok => Envelope is not null;
 }

@@ -2,10 +2,12 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>What a message must keep beyond its JSON shape: ranges, formats, and members that belong together.</summary>
+/// <summary>Validates what a message's JSON shape cannot express: ranges, formats and dependencies between members.</summary>
 public static class ContractRules
 {
-    /// <summary>Every rule the message breaks, code <see cref="ReasonCode.ContractInvalid"/>; empty when it keeps them all.</summary>
+    /// <summary>
+    /// Returns every violated rule with the code <see cref="ReasonCode.ContractInvalid"/>, or an empty list if the message is valid.
+    /// </summary>
     /// <exception cref="ArgumentException">The object is not a message of this package.</exception>
     public static IReadOnlyList<Problem> Check(object message) => Check(message, closedLists: true);
 

@@ -2,13 +2,16 @@ using System.Globalization;
 
 namespace Coordination.Contracts;
 
-/// <summary>The envelope as transport headers: all values are strings, all names lower-case. The message id is the AMQP <c>message-id</c>.</summary>
+/// <summary>
+/// Maps the envelope to transport headers. All values are strings and all names are lowercase. The message id is the AMQP
+/// <c>message-id</c>.
+/// </summary>
 public static class EnvelopeHeaders
 {
-    /// <summary>Contract id, for example <c>run.submit.v1</c>. Mandatory.</summary>
+    /// <summary>The contract id, for example <c>run.submit.v1</c>. Required.</summary>
     public const string Contract = "coord-contract";
 
-    /// <summary>The sender's minor version of the contract. Mandatory.</summary>
+    /// <summary>The sender's minor version of the contract. Required.</summary>
     public const string Minor = "coord-minor";
 
     public const string TransactionId = "coord-transaction-id";
@@ -25,23 +28,25 @@ public static class EnvelopeHeaders
     public const string Hops = "coord-hops";
     public const string BudgetTokens = "coord-budget-tokens";
 
-    /// <summary>Millionths of a US dollar.</summary>
+    /// <summary>The remaining budget in millionths of a US dollar.</summary>
     public const string BudgetCost = "coord-budget-cost";
     public const string BudgetDepth = "coord-budget-depth";
     public const string Tenant = "coord-tenant";
 
-    /// <summary>W3C trace context.</summary>
+    /// <summary>The trace parent of W3C Trace Context.</summary>
     public const string TraceParent = "traceparent";
 
-    /// <summary>W3C trace context.</summary>
+    /// <summary>The trace state of W3C Trace Context.</summary>
     public const string TraceState = "tracestate";
 
-    /// <summary>ISO 8601, UTC, milliseconds: the only form of time in a header.</summary>
+    /// <summary>The format of every time in a header: ISO 8601 in UTC, with milliseconds.</summary>
     internal const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
 
     internal const int TraceStateLength = 512;
 
-    /// <summary>The headers of a message of this contract. The message id is not among them: it is the AMQP property.</summary>
+    /// <summary>
+    /// Returns the headers for a message of the given contract. They do not include the message id, which is an AMQP property.
+    /// </summary>
     public static Dictionary<string, string> Write(Envelope envelope, ContractInfo contract)
     {
         var headers = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -65,7 +70,7 @@ public static class EnvelopeHeaders
         Add(BudgetTokens, envelope.Budget?.Tokens is { } tokens ? Number(tokens) : null);
         Add(BudgetCost, envelope.Budget?.CostMicroUsd is { } cost ? Number(cost) : null);
         Add(BudgetDepth, envelope.Budget?.Depth is { } depth ? Number(depth) : null);
-        // A broken trace must not stop the work: receivers would refuse the message for it.
+        // Receivers would refuse a message with an invalid trace context, so it is omitted.
         Add(TraceParent, envelope.TraceParent is { } parent && WireFormat.IsTraceParent(parent) ? parent : null);
         Add(TraceState, envelope.TraceState is { } state && WireFormat.IsVisibleText(state, TraceStateLength) ? state : null);
         return headers;
@@ -80,10 +85,10 @@ public static class EnvelopeHeaders
     }
 
     /// <summary>
-    /// The envelope of a received message. Every missing or malformed field is reported, none is guessed: a default exists only for the
-    /// tenant. Never throws because of what was received.
+    /// Reads the envelope of a received message, and reports every missing or malformed field. Only the tenant has a default. It never
+    /// throws because of the received data.
     /// </summary>
-    /// <param name="header">The value of a header as text, or null when it is not there.</param>
+    /// <param name="header">Returns the value of a header as text, or null if the header is absent.</param>
     /// <param name="messageId">The transport's message id.</param>
     public static EnvelopeReading Read(Func<string, string?> header, string? messageId) => EnvelopeReader.Read(header, messageId);
 

@@ -3,7 +3,7 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>Reads the envelope field by field and notes every fault.</summary>
+/// <summary>Reads the envelope field by field, and records every validation error.</summary>
 internal sealed class EnvelopeReader
 {
     private readonly Func<string, string?> _header;
@@ -22,7 +22,7 @@ internal sealed class EnvelopeReader
 
     private Envelope Envelope(string? messageId)
     {
-        // Traces are for looking, not for working: a header that its own standard would drop is dropped (W3C Trace Context).
+        // Tracing is only diagnostic, so an invalid header is ignored, as W3C Trace Context specifies.
         var traceParent = _header(EnvelopeHeaders.TraceParent) is { } parent && WireFormat.IsTraceParent(parent) ? parent : null;
         var traceState = _header(EnvelopeHeaders.TraceState);
         var runId = Id(EnvelopeHeaders.RunId);

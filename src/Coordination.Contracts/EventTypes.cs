@@ -1,6 +1,9 @@
 namespace Coordination.Contracts;
 
-/// <summary>The names of domain events: <c>Namespace:Type</c>, with a <c>+</c> before a nested type. The colon keeps them apart from every endpoint's name.</summary>
+/// <summary>
+/// The names of domain events: <c>Namespace:Type</c>, with a <c>+</c> before a nested type. The colon distinguishes them from endpoint
+/// names.
+/// </summary>
 internal static class EventTypes
 {
     public const int MaxEvents = 20;

@@ -4,8 +4,8 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Contracts;
 
-/// <summary>Collects what is wrong with a message; each method is one kind of rule.</summary>
-/// <param name="closedLists">Whether values of closed lists must be known. They need not when the sender is newer than this build.</param>
+/// <summary>Collects the validation errors of a message. Each method checks one kind of rule.</summary>
+/// <param name="closedLists">Whether unknown values of enumerations are errors. They are not if the sender is newer than this build.</param>
 internal sealed class Findings(bool closedLists)
 {
     private readonly List<Problem> _problems = [];
@@ -105,7 +105,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
-    /// <summary>Problems of a refusal; the first one's code is its reason.</summary>
+    /// <summary>Checks the problems of a refusal. Its reason must be the code of the first problem.</summary>
     public void Refusal(string reason, IReadOnlyList<Problem> problems)
     {
         Reason("reason", reason);
@@ -123,7 +123,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
-    /// <summary>How a ballot ended.</summary>
+    /// <summary>Checks the outcome of a ballot.</summary>
     public void Outcome(string path, string value)
     {
         if (value is { Length: 0 or > 64 } || (closedLists && value != BallotOutcomes.Decided && !ReasonCode.All.Contains(value)))
@@ -146,7 +146,7 @@ internal sealed class Findings(bool closedLists)
 
     private static readonly string[] EffectClasses = ["irreversible", "pure", "idempotent", "keyed", "probed"];
 
-    /// <summary>What may be done with an outside action whose end is not known.</summary>
+    /// <summary>Checks the priority of a run.</summary>
     public void Priority(string path, string? value)
     {
         if (closedLists && value is not (null or "low" or "normal" or "high"))
@@ -155,6 +155,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
+    /// <summary>Checks an effect class, which determines how an effect with an unknown outcome is recovered.</summary>
     public void EffectClass(string path, string value)
     {
         if (closedLists && !EffectClasses.Contains(value, StringComparer.Ordinal))
@@ -175,7 +176,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
-    /// <summary>Any JSON, null included; only a member that was never set is a fault.</summary>
+    /// <summary>Accepts any JSON, including null. Only a member that was never set is an error.</summary>
     public void AnyJson(string path, JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.Undefined)
@@ -192,7 +193,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
-    /// <summary>Ids of steps, each once.</summary>
+    /// <summary>Checks the list of items that are missing from an output.</summary>
     public void Missing(string path, IReadOnlyList<string>? missing, int most)
     {
         if (missing is null)
@@ -207,6 +208,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
+    /// <summary>Checks a list of unique step ids.</summary>
     public void StepIds(string path, IReadOnlyList<string> ids)
     {
         Count(path, ids.Count, 0, Bounds.Steps);
@@ -221,7 +223,7 @@ internal sealed class Findings(bool closedLists)
         }
     }
 
-    /// <summary>No step is in both lists.</summary>
+    /// <summary>Checks that no step is in both lists.</summary>
     public void Apart(string path, IReadOnlyList<string> ids, string otherPath, IReadOnlyList<string> others)
     {
         var other = new HashSet<string>(others, StringComparer.Ordinal);

@@ -3,6 +3,6 @@ namespace Coordination.Contracts;
 /// <summary>A message that belongs to one ballot.</summary>
 public interface IBallotMessage
 {
-    /// <summary>The ballot; chosen by whoever opens it and its idempotency key.</summary>
+    /// <summary>The ballot's id. The sender that opens the ballot chooses it, and it serves as the idempotency key.</summary>
     Guid BallotId { get; }
 }

@@ -3,8 +3,8 @@ using Coordination.Contracts.V1;
 namespace Coordination.Contracts;
 
 /// <summary>
-/// Who may send which message, and where it goes. The one place that says so: endpoints check what arrives against it, and so does a host what it finds in the outbox. A new
-/// contract needs a line here.
+/// Defines who may send each message and where it is routed. Endpoints authorize incoming messages with this table, and hosts the messages
+/// in the outbox. Every new contract needs an entry.
 /// </summary>
 public static class MessageRights
 {
@@ -57,61 +57,63 @@ public static class MessageRights
         ById = All.ToDictionary(right => right.Contract.Id, StringComparer.Ordinal);
     }
 
-    /// <summary>A line for each contract, in the catalog's order.</summary>
+    /// <summary>One entry for each contract, in the order of the catalog.</summary>
     public static IReadOnlyList<MessageRight> All { get; }
 
-    /// <summary>The line of a contract, for example of <c>run.submit.v1</c>; null when this build does not know it.</summary>
+    /// <summary>Returns the entry for a contract id, for example <c>run.submit.v1</c>, or null if this build does not know it.</summary>
     public static MessageRight? Find(string contractId) => ById.TryGetValue(contractId, out var right) ? right : null;
 
     private static MessageRight Of<T>(MessageSenders senders, MessageReceiver receiver) => new(ContractCatalog.For<T>(), senders, receiver);
 }
 
-/// <summary>A line of <see cref="MessageRights"/>.</summary>
+/// <summary>An entry of <see cref="MessageRights"/>.</summary>
 public sealed class MessageRight
 {
     internal MessageRight(ContractInfo contract, MessageSenders senders, MessageReceiver receiver) =>
         (Contract, Senders, Receiver) = (contract, senders, receiver);
 
-    /// <summary>The message.</summary>
+    /// <summary>The contract of the message.</summary>
     public ContractInfo Contract { get; }
 
-    /// <summary>Who may send it besides the host.</summary>
+    /// <summary>The senders that are allowed in addition to the host.</summary>
     public MessageSenders Senders { get; }
 
-    /// <summary>Where it goes.</summary>
+    /// <summary>The destination of the message.</summary>
     public MessageReceiver Receiver { get; }
 }
 
-/// <summary>Who may send a message. The host may send every one: it also speaks for people who have signed in.</summary>
+/// <summary>
+/// The allowed senders of a message. The host may send every message, because it also acts on behalf of authenticated users.
+/// </summary>
 [Flags]
 public enum MessageSenders
 {
-    /// <summary>The host alone.</summary>
+    /// <summary>Only the host.</summary>
     Host = 0,
 
-    /// <summary>The team of the agent type that has the step.</summary>
+    /// <summary>The team that owns the step's agent type.</summary>
     Agent = 1,
 
-    /// <summary>The team of the voter.</summary>
+    /// <summary>The team that owns the voter.</summary>
     Voter = 2,
 
     /// <summary>Any team.</summary>
     Program = 4,
 
-    /// <summary>A team that has submitted the run, or one above it.</summary>
+    /// <summary>The team that submitted the run or one of its ancestors.</summary>
     Submitter = 8,
 
-    /// <summary>A team whose programs speak for people who have signed in there. It has no agents and no voters.</summary>
+    /// <summary>A team whose applications act on behalf of their authenticated users. It has no agents or voters.</summary>
     Person = 16,
 }
 
-/// <summary>Where a message goes.</summary>
+/// <summary>The destination of a message.</summary>
 public enum MessageReceiver
 {
-    /// <summary>The queue of runs.</summary>
+    /// <summary>The queue of the run saga.</summary>
     Runs,
 
-    /// <summary>The queue of ballots.</summary>
+    /// <summary>The queue of the ballot saga.</summary>
     Ballots,
 
     /// <summary>The queue of the registry.</summary>
@@ -120,6 +122,6 @@ public enum MessageReceiver
     /// <summary>The queue of an agent type.</summary>
     Agent,
 
-    /// <summary>The exchange of the event, for whoever may listen.</summary>
+    /// <summary>The event's exchange, for all authorized subscribers.</summary>
     Everyone,
 }

@@ -1,6 +1,9 @@
 namespace Coordination.Contracts;
 
-/// <summary>Why something was refused, parked or ended. A closed list: a new code is a minor version of the contracts.</summary>
+/// <summary>
+/// The reasons why something was refused, dead-lettered or ended. The list is closed: a new code requires a new minor version of the
+/// contracts.
+/// </summary>
 public static class ReasonCode
 {
     public const string ContractInvalid = "CONTRACT_INVALID";
@@ -43,7 +46,7 @@ public static class ReasonCode
     public const string PlanCycle = "PLAN_CYCLE";
     public const string VersionSkew = "VERSION_SKEW";
 
-    /// <summary>Every code there is.</summary>
+    /// <summary>All reason codes.</summary>
     public static IReadOnlyCollection<string> All { get; } =
         new HashSet<string>(StringComparer.Ordinal)
         {
@@ -89,21 +92,21 @@ public static class ReasonCode
         };
 }
 
-/// <summary>What kind of failure a step had. An unknown class is treated as <see cref="Permanent"/>.</summary>
+/// <summary>Classifies the failure of a step. An unknown class is treated as <see cref="Permanent"/>.</summary>
 public static class FailureClass
 {
-    /// <summary>May succeed when tried again.</summary>
+    /// <summary>A retry may succeed.</summary>
     public const string Transient = "transient";
 
-    /// <summary>Will fail again: bad input, a business rule, a bug.</summary>
+    /// <summary>A retry would fail too, for example because of invalid input, a business rule or a bug.</summary>
     public const string Permanent = "permanent";
 
-    /// <summary>Took longer than its timeout.</summary>
+    /// <summary>The attempt exceeded its timeout.</summary>
     public const string Timeout = "timeout";
 
-    /// <summary>Stopped because it was asked to.</summary>
+    /// <summary>The attempt was cancelled on request.</summary>
     public const string Cancelled = "cancelled";
 
-    /// <summary>Every class there is.</summary>
+    /// <summary>All failure classes.</summary>
     public static IReadOnlyCollection<string> All { get; } = [Transient, Permanent, Timeout, Cancelled];
 }

@@ -4,7 +4,7 @@ namespace Coordination.Contracts;
 
 internal static class Sha256
 {
-    /// <summary>The hash in lower-case hexadecimal digits.</summary>
+    /// <summary>Returns the hash in lowercase hexadecimal digits.</summary>
     public static string Hex(byte[] bytes)
     {
 #if NET

@@ -4,14 +4,15 @@ using System.Text.Json.Serialization;
 namespace Coordination.Contracts;
 
 /// <summary>
-/// JSON knows no whole numbers of its own, and JSON Schema takes <c>5000.0</c> for one: so Python writes the number a calculation gave.
+/// Reads integers that are written like <c>5000.0</c>. JSON has no integer type, JSON Schema accepts this form as an integer, and Python
+/// writes computed numbers this way.
 /// </summary>
 internal static class WholeNumbers
 {
     public static bool TryRead(JsonElement value, out long number) =>
         value.TryGetInt64(out number) || (value.TryGetDecimal(out var exact) && IsWhole(exact, out number));
 
-    /// <summary>Reads what <see cref="TryRead"/> takes; writing is as ever.</summary>
+    /// <summary>Adds converters that read what <see cref="TryRead"/> accepts. They write integers as usual.</summary>
     public static void AddTo(IList<JsonConverter> converters)
     {
         converters.Add(new Of64Bits());

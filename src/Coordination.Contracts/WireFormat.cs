@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace Coordination.Contracts;
 
-/// <summary>The text formats that occur in bodies and headers, as predicates.</summary>
+/// <summary>Validates the text formats of bodies and headers.</summary>
 internal static class WireFormat
 {
-    /// <summary>1 to 64 of a-z 0-9 -</summary>
+    /// <summary>Accepts 1 to 64 characters from <c>a-z 0-9 -</c>.</summary>
     public static bool IsName(string value) => value.Length is >= 1 and <= 64 && value.All(c => IsLowerOrDigit(c) || c == '-');
 
-    /// <summary>1 to 64 of a-z 0-9 - _</summary>
+    /// <summary>Accepts 1 to 64 characters from <c>a-z 0-9 - _</c>.</summary>
     public static bool IsStepId(string value) => value.Length is >= 1 and <= 64 && value.All(c => IsLowerOrDigit(c) || c is '-' or '_');
 
-    /// <summary>Names joined by dots and a major version at the end, at most 100 characters: <c>refund.v1</c>.</summary>
+    /// <summary>Accepts dot-separated names followed by a major version, such as <c>refund.v1</c>, with at most 100 characters.</summary>
     public static bool IsContractId(string value) => TrySplitContractId(value, out _, out _);
 
     public static bool TrySplitContractId(string value, out string name, out int major)
@@ -28,7 +28,7 @@ internal static class WireFormat
         return name.Split('.').All(IsName) && TryCount(digits, 9999, out major) && digits[0] != '0';
     }
 
-    /// <summary>Decimal digits only: no sign, no blank, no point.</summary>
+    /// <summary>Parses decimal digits without a sign, white space or a decimal point.</summary>
     public static bool TryCount(string value, int max, out int number)
     {
         var ok = TryCount(value, (long)max, out var wide);
@@ -53,15 +53,17 @@ internal static class WireFormat
         return false;
     }
 
-    /// <summary>32 hexadecimal digits in five groups. The framework's parser alone would let blanks and, on old runtimes, signs pass.</summary>
+    /// <summary>
+    /// Parses 32 hexadecimal digits in five groups. The framework's parser alone would accept white space and, on old runtimes, signs.
+    /// </summary>
     public static bool TryId(string value, out Guid id) =>
         Guid.TryParseExact(value, "D", out id) && string.Equals(id.ToString("D"), value, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Printable ASCII, so that every client and log can show it.</summary>
+    /// <summary>Accepts printable ASCII, which every client and log can display.</summary>
     public static bool IsVisibleText(string value, int max) =>
         value.Length >= 1 && value.Length <= max && value.All(c => c is >= ' ' and <= '~');
 
-    /// <summary>W3C trace context: version 00 exactly, later versions by their first four parts.</summary>
+    /// <summary>Validates a W3C <c>traceparent</c>: all of version 00, and the first four parts of later versions.</summary>
     public static bool IsTraceParent(string value)
     {
         if (value.Length < 55 || value.Length > 200 || value[2] != '-' || value[35] != '-' || value[52] != '-')

@@ -2,46 +2,46 @@ using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
-/// <summary>An agent type is there: sent when a worker starts and with each heartbeat.</summary>
+/// <summary>Announces that an agent type is available. A worker sends it at startup and with each heartbeat.</summary>
 [Contract("agent.announced", 1, 4)]
 public sealed record AgentAnnounced
 {
     public required string AgentType { get; init; }
 
-    /// <summary>This process, for example <c>host:pid:random</c>.</summary>
+    /// <summary>Identifies the worker process, for example <c>host:pid:random</c>.</summary>
     public required string Instance { get; init; }
     public required string Build { get; init; }
 
-    /// <summary>Contracts it understands, for example <c>refund.v1</c>.</summary>
+    /// <summary>The contracts that the agent supports, for example <c>refund.v1</c>.</summary>
     public required IReadOnlyList<string> Contracts { get; init; }
 
-    /// <summary>Whether it can undo what it did.</summary>
+    /// <summary>Whether the agent can compensate its steps.</summary>
     public required bool Compensates { get; init; }
 
     /// <summary>
-    /// Whether it takes orders by claims in the shared database, as workers of the library do: what nobody has taken waits for as long as its run then.
-    /// Absent: no. Since 1.1.
+    /// Whether the worker takes commands through claims in the shared database, as this library's workers do. An unclaimed command then
+    /// waits as long as its run lasts. Absent: false. Since 1.1.
     /// </summary>
     public bool? Claims { get; init; }
 
-    /// <summary>Who answers for it: a team, 1 to 200 characters. Since 1.2.</summary>
+    /// <summary>The team that is responsible for the agent, 1 to 200 characters. Since 1.2.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>Where they are reached, 1 to 200 characters. Since 1.2.</summary>
+    /// <summary>How to contact the owner, 1 to 200 characters. Since 1.2.</summary>
     public string? Contact { get; init; }
 
-    /// <summary>What it is for, 1 to 500 characters. Since 1.2.</summary>
+    /// <summary>The agent's purpose, 1 to 500 characters. Since 1.2.</summary>
     public string? Purpose { get; init; }
 
     /// <summary>
-    /// What it may do outside: up to 100 tools by their names, each with its class: <c>irreversible</c>, <c>pure</c>, <c>idempotent</c>, <c>keyed</c> or
-    /// <c>probed</c>. Since 1.2.
+    /// Up to 100 tools through which the agent may make external effects, by name, each with its effect class: <c>irreversible</c>,
+    /// <c>pure</c>, <c>idempotent</c>, <c>keyed</c> or <c>probed</c>. Since 1.2.
     /// </summary>
     public IReadOnlyDictionary<string, string>? Tools { get; init; }
 
     /// <summary>
-    /// How far its steps may call runs, where the host and the tree's first plan allow less. Without members: no further than these. Absent: what was said
-    /// before holds. Since 1.3.
+    /// The limits on child runs of the agent's steps, which apply if the host and the root run's plan allow less. An empty object grants
+    /// nothing beyond those. Absent: the previously announced limits remain. Since 1.3.
     /// </summary>
     public CallLimits? Calls { get; init; }
 
@@ -71,10 +71,13 @@ public sealed record ContractSchemas
 /// <summary>Declares that a contract of an agent type is deprecated.</summary>
 public sealed record ContractDeprecation
 {
-    /// <summary>For example <c>refund.v1</c>.</summary>
+    /// <summary>The deprecated contract, for example <c>refund.v1</c>.</summary>
     public required string Contract { get; init; }
 
-    /// <summary>The day from whose start, in UTC, hosts reject plans that need the contract, for example <c>2027-03-01</c>. Absent: no day is set.</summary>
+    /// <summary>
+    /// The date from which hosts reject plans that need the contract, starting at midnight UTC, for example <c>2027-03-01</c>. Absent: no
+    /// date is set.
+    /// </summary>
     public string? RetiresOn { get; init; }
 
     /// <summary>The contract to use instead, for example <c>refund.v2</c>.</summary>
@@ -84,7 +87,7 @@ public sealed record ContractDeprecation
 /// <summary>An MCP server whose tools an agent has pinned.</summary>
 public sealed record AnnouncedMcpServer
 {
-    /// <summary>1 to 32 characters from a-z, 0-9 and '-'.</summary>
+    /// <summary>The server's name: 1 to 32 characters from a-z, 0-9 and '-'.</summary>
     public required string Name { get; init; }
 
     /// <summary>The team that is responsible for the server, 1 to 200 characters.</summary>

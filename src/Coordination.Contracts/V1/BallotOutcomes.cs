@@ -1,8 +1,8 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>How voting can end, in words on the wire; the others are reason codes of the same name.</summary>
+/// <summary>The wire value for successful voting. The other outcomes are the reason codes of the same names.</summary>
 public static class BallotOutcomes
 {
-    /// <summary>The voters decided.</summary>
+    /// <summary>The voters reached a decision.</summary>
     public const string Decided = "DECIDED";
 }

@@ -1,6 +1,8 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>Rules of the messages about ballots. Whether a choice is an option is the ballot's business: such a vote is recorded, not lost.</summary>
+/// <summary>
+/// Validates ballot messages. The ballot itself checks whether a choice is one of its options, so that an invalid vote is still recorded.
+/// </summary>
 internal static class BallotRules
 {
     public static void Check(OpenBallot message, Findings findings)

@@ -1,6 +1,8 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>Ranges and formats of a plan. How the steps hang together (cycles, unknown dependencies) is judged by the run, not here.</summary>
+/// <summary>
+/// Validates the ranges and formats of a plan. The run saga validates its graph, for example for cycles and unknown dependencies.
+/// </summary>
 internal static class PlanRules
 {
     public static void Check(string path, RunPlan plan, Findings findings)
@@ -44,7 +46,7 @@ internal static class PlanRules
         }
     }
 
-    /// <summary>The rules of what steps may call, wherever it stands.</summary>
+    /// <summary>Validates limits on child runs, in any message that has them.</summary>
     public static void Calls(string path, CallLimits? calls, Findings findings)
     {
         if (calls?.Depth is { } depth)
@@ -228,7 +230,7 @@ internal static class PlanRules
         Retry(path + ".retry", retry, findings);
     }
 
-    /// <summary>The rules of a retry policy, wherever it stands.</summary>
+    /// <summary>Validates a retry policy, in any message that has one.</summary>
     public static void Retry(string path, RetryPolicy? retry, Findings findings)
     {
         if (retry is null)

@@ -5,10 +5,14 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Persistence;
 
-/// <summary>Identity of what voters are asked: equal for all voters of a round, and another one for every other question.</summary>
+/// <summary>
+/// Identifies the question of a vote. The hash is the same for all voters of a round, and differs for every other question.
+/// </summary>
 public static class QuestionHash
 {
-    /// <summary>SHA-256 of the canonical JSON of the request without <c>voter</c> and <c>timeoutMs</c>, in hexadecimal digits.</summary>
+    /// <summary>
+    /// Returns the SHA-256 of the request's canonical JSON without <c>voter</c> and <c>timeoutMs</c>, in hexadecimal digits.
+    /// </summary>
     public static string Of(RequestVote request) => Sha256.Hex(CanonicalJson.Of(Covered(request)));
 
     internal static JsonElement Covered(RequestVote request)

@@ -1,18 +1,23 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>What a run may spend together with all runs that it causes, including detached ones. It needs at least one of the two limits.</summary>
+/// <summary>
+/// The spending limit of a run together with all runs that it causes, including detached ones. At least one of the two limits is required.
+/// </summary>
 public sealed record RunBudget
 {
-    /// <summary>US dollars, from 0.000001 to 1,000,000,000.</summary>
+    /// <summary>The limit in US dollars, from 0.000001 to 1,000,000,000.</summary>
     public decimal? Usd { get; init; }
 
-    /// <summary>Input and output tokens together, from 1 to 1,000,000,000,000,000.</summary>
+    /// <summary>The limit on the sum of input and output tokens, from 1 to 1,000,000,000,000,000.</summary>
     public long? Tokens { get; init; }
 
-    /// <summary><c>hold</c> suspends the work until a person decides, <c>fail</c> fails the call, and <c>warn</c> only notifies. Absent: <c>hold</c>.</summary>
+    /// <summary>
+    /// The action when the budget is exhausted: <c>hold</c> suspends the work until a person decides, <c>fail</c> fails the call, and
+    /// <c>warn</c> only notifies. Absent: <c>hold</c>.
+    /// </summary>
     public string? WhenUsedUp { get; init; }
 
-    /// <summary>Charges the most that a call can cost instead of an estimate. Absent: false.</summary>
+    /// <summary>Whether a call is charged its maximum possible cost instead of an estimate. Absent: false.</summary>
     public bool? Strict { get; init; }
 }
 

@@ -2,16 +2,18 @@ using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
-/// <summary>Multi-step work: a graph of steps. Steps whose dependencies are done run in parallel.</summary>
+/// <summary>A workflow, defined as a graph of steps. Steps whose dependencies have completed run in parallel.</summary>
 public sealed record RunPlan
 {
-    /// <summary>What a person calls this kind of work, for example <c>ticket-triage</c>. 1 to 100 characters.</summary>
+    /// <summary>The human-readable name of the workflow, for example <c>ticket-triage</c>. 1 to 100 characters.</summary>
     public required string Name { get; init; }
 
-    /// <summary>1 to 1,000 steps, each id once; a host takes 100 unless it is told otherwise.</summary>
+    /// <summary>1 to 1,000 steps with unique ids. By default, a host accepts at most 100.</summary>
     public required IReadOnlyList<PlanStep> Steps { get; init; }
 
-    /// <summary>Time the whole run may take, in milliseconds from acceptance. At most 30 days. Absent: the host's default (7 days).</summary>
+    /// <summary>
+    /// The time limit of the whole run in milliseconds, measured from its acceptance. At most 30 days. Absent: the host's default (7 days).
+    /// </summary>
     public long? DeadlineMs { get; init; }
 
     /// <summary>
@@ -21,12 +23,12 @@ public sealed record RunPlan
     public bool? InheritDeadline { get; init; }
 
     /// <summary>
-    /// How far the run's steps may call runs, and these others, before a person is asked. Counts where the host allows less, up to its ceiling, and only in the
-    /// plan of a tree's first run that no step has submitted. Since 1.3.
+    /// The limits on child runs and their descendants, beyond which a person must approve. They raise the host's lower limits, up to its
+    /// ceiling, and apply only in the plan of a root run that no step has submitted. Since 1.3.
     /// </summary>
     public CallLimits? Calls { get; init; }
 
-    /// <summary>What the run and all runs that it causes may spend. Inherited budgets apply too. Since 1.4.</summary>
+    /// <summary>The spending limit of the run together with all runs that it causes. Inherited budgets apply too. Since 1.4.</summary>
     public RunBudget? Budget { get; init; }
 
     /// <summary>
@@ -37,71 +39,81 @@ public sealed record RunPlan
     /// <summary>How long the run may hold its locks, in milliseconds, at most 24 hours. Absent: 1 hour. Requires <c>run.submit.v2</c>.</summary>
     public long? HoldMs { get; init; }
 
-    /// <summary>Whether a host that does not know locks would run the plan wrongly.</summary>
+    /// <summary>Whether a host without support for locks would execute the plan incorrectly.</summary>
     internal bool UsesLocks => Locks is { Count: > 0 } || Steps?.Any(step => step?.UsesLocks is true) is true;
 }
 
-/// <summary>How large the tree of a run may become by calls of its steps, before a person is asked.</summary>
+/// <summary>Limits the size of a tree of child runs. Exceeding a limit requires a person's approval.</summary>
 public sealed record CallLimits
 {
-    /// <summary>Levels below the tree's first run, 1 to 15. Absent: as the host has it (3).</summary>
+    /// <summary>The maximum number of levels below the root run, from 1 to 15. Absent: the host's setting (3 by default).</summary>
     public int? Depth { get; init; }
 
-    /// <summary>Runs below the tree's first run, 1 to 1,000. Absent: as the host has it (50).</summary>
+    /// <summary>The maximum number of runs below the root run, from 1 to 1,000. Absent: the host's setting (50 by default).</summary>
     public int? Runs { get; init; }
 }
 
-/// <summary>One step of a plan: a piece of work asked of an agent type.</summary>
+/// <summary>One step of a plan: a unit of work that an agent type executes.</summary>
 public sealed record PlanStep
 {
-    /// <summary>Unique in the plan: 1 to 64 of <c>a-z 0-9 - _</c>.</summary>
+    /// <summary>The step's id, unique in the plan: 1 to 64 characters from <c>a-z 0-9 - _</c>.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The agent type that carries it out, for example <c>refund</c>: 1 to 64 of <c>a-z 0-9 -</c>.</summary>
+    /// <summary>The agent type that executes the step, for example <c>refund</c>: 1 to 64 characters from <c>a-z 0-9 -</c>.</summary>
     public required string AgentType { get; init; }
 
-    /// <summary>Contract of input and output as the agent declares it, for example <c>refund.v1</c>. Absent: the agent's only one.</summary>
+    /// <summary>
+    /// The contract of the input and output as the agent declares it, for example <c>refund.v1</c>. Absent: the step requires no particular
+    /// contract.
+    /// </summary>
     public string? Contract { get; init; }
 
-    /// <summary>JSON object handed to the agent. Absent: an empty object.</summary>
+    /// <summary>The JSON object that is passed to the agent. Absent: an empty object.</summary>
     public JsonElement? Input { get; init; }
 
     /// <summary>
-    /// Members of the input taken from outputs of earlier steps: member name to <c>step</c> (whole output) or <c>step#/json/pointer</c>.
-    /// The step waits for those it names.
+    /// Fills members of the input from the outputs of earlier steps. It maps a member name to <c>step</c> (the whole output) or to
+    /// <c>step#/json/pointer</c>. The step depends on the steps that it names.
     /// </summary>
     public IReadOnlyDictionary<string, string>? InputFrom { get; init; }
 
-    /// <summary>Ids of steps that must be done before this one starts.</summary>
+    /// <summary>The ids of the steps that must complete before this one starts.</summary>
     public IReadOnlyList<string>? DependsOn { get; init; }
 
-    /// <summary>Time one attempt may take, in milliseconds, at most 7 days. Absent: the host's default (15 minutes).</summary>
+    /// <summary>The timeout of one attempt in milliseconds, at most 7 days. Absent: the host's default (15 minutes).</summary>
     public long? TimeoutMs { get; init; }
 
-    /// <summary>When and how often to try again. Absent: 3 attempts with full jitter.</summary>
+    /// <summary>The retry policy. Absent: 3 attempts with full jitter.</summary>
     public RetryPolicy? Retry { get; init; }
 
-    /// <summary>What undoes this step when a later one fails.</summary>
+    /// <summary>The compensation that runs for this step if a later one fails.</summary>
     public CompensationPlan? Compensation { get; init; }
 
-    /// <summary>After this step is done nothing is compensated any more: only forward recovery is tried.</summary>
+    /// <summary>
+    /// Whether the step is a pivot. After it has completed, nothing is compensated and only forward recovery is attempted.
+    /// </summary>
     public bool? Pivot { get; init; }
 
-    /// <summary>A failure of this step does not fail the run: its dependents are left out and the run ends partial.</summary>
+    /// <summary>
+    /// Whether the run tolerates a failure of this step. Its dependents are then skipped, and the run ends as <c>partial</c>.
+    /// </summary>
     public bool? Optional { get; init; }
 
     /// <summary>
-    /// The step is asked of so many agents of <see cref="AgentType"/>, 2 to 9, and its output is what they agree on (<see cref="Agreement"/>). Since 1.1.
+    /// The number of agents of <see cref="AgentType"/> that execute the step, from 2 to 9. The step's output is the result that they agree
+    /// on (<see cref="Agreement"/>). Since 1.1.
     /// </summary>
     public int? Agents { get; init; }
 
-    /// <summary>The step is asked of each of these agent types, 2 to 9, <see cref="AgentType"/> among them. Since 1.1.</summary>
+    /// <summary>The 2 to 9 agent types that each execute the step, including <see cref="AgentType"/>. Since 1.1.</summary>
     public IReadOnlyList<string>? Electorate { get; init; }
 
-    /// <summary>What becomes of their answers; needed with <see cref="Agents"/> or <see cref="Electorate"/>. Since 1.1.</summary>
+    /// <summary>
+    /// How the agents' results are reconciled. Required with <see cref="Agents"/> or <see cref="Electorate"/>. Since 1.1.
+    /// </summary>
     public AgreementPlan? Agreement { get; init; }
 
-    /// <summary>A ballot has to allow the step before it is sent to an agent. Since 1.1.</summary>
+    /// <summary>The ballot that must authorize the step before it is dispatched to an agent. Since 1.1.</summary>
     public DecisionPlan? Decision { get; init; }
 
     /// <summary>
@@ -119,75 +131,85 @@ public sealed record PlanStep
     internal bool UsesLocks => Locks is { Count: > 0 } || Records is { Count: > 0 };
 }
 
-/// <summary>When answers are the same, and who decides when they are not.</summary>
+/// <summary>Defines when the results of several agents are equal, and which ballot policy decides if they differ.</summary>
 public sealed record AgreementPlan
 {
-    /// <summary>The ballot policy that decides between different answers.</summary>
+    /// <summary>The ballot policy that decides between different results.</summary>
     public required string Policy { get; init; }
 
-    /// <summary><c>exact</c> (the whole JSON), <c>fields</c> (the members in <see cref="Fields"/>) or <c>numeric</c> (numbers within <see cref="Tolerance"/>). Absent: exact.</summary>
+    /// <summary>
+    /// The comparison: <c>exact</c> (the whole JSON), <c>fields</c> (the members in <see cref="Fields"/>) or <c>numeric</c> (numbers within
+    /// <see cref="Tolerance"/>). Absent: exact.
+    /// </summary>
     public string? Compare { get; init; }
 
-    /// <summary>JSON pointers of what has to be equal, for <c>fields</c>; for <c>numeric</c> absent means everything. 1 to 20.</summary>
+    /// <summary>
+    /// 1 to 20 JSON pointers to the members that must be equal, for <c>fields</c>. For <c>numeric</c>, all members are compared if it is
+    /// absent.
+    /// </summary>
     public IReadOnlyList<string>? Fields { get; init; }
 
-    /// <summary>Largest difference of two numbers that are taken to be equal, for <c>numeric</c>. 0 or more.</summary>
+    /// <summary>The largest difference at which two numbers count as equal, for <c>numeric</c>. 0 or more.</summary>
     public double? Tolerance { get; init; }
 }
 
-/// <summary>What has to be decided before a step.</summary>
+/// <summary>Defines the ballot that must authorize a step.</summary>
 public sealed record DecisionPlan
 {
     /// <summary>The ballot policy.</summary>
     public required string Policy { get; init; }
 
-    /// <summary>What the voters are asked, up to 2,000 characters.</summary>
+    /// <summary>The question for the voters, up to 2,000 characters.</summary>
     public required string Question { get; init; }
 
-    /// <summary>The option that allows the step, with exactly its input as arguments.</summary>
+    /// <summary>The option that authorizes the step. Its arguments are exactly the step's input.</summary>
     public required string Allow { get; init; }
 
-    /// <summary>The other options, 1 to 20; any of them fails the step.</summary>
+    /// <summary>The other options, 1 to 20. The step fails if one of them is chosen.</summary>
     public required IReadOnlyList<string> Others { get; init; }
 
-    /// <summary>One of <see cref="Others"/>, for policies that fall back on it.</summary>
+    /// <summary>One of <see cref="Others"/>, for policies that fall back to a safe option.</summary>
     public string? SafeOption { get; init; }
 
-    /// <summary>As in <see cref="OpenBallot"/>.</summary>
+    /// <summary>The risk tier, as in <see cref="OpenBallot"/>.</summary>
     public string? Tier { get; init; }
 
-    /// <summary>As in <see cref="OpenBallot"/>.</summary>
+    /// <summary>The risk flags, as in <see cref="OpenBallot"/>.</summary>
     public IReadOnlyList<string>? Flags { get; init; }
 
-    /// <summary>As in <see cref="OpenBallot"/>.</summary>
+    /// <summary>References to evidence, as in <see cref="OpenBallot"/>.</summary>
     public IReadOnlyList<string>? Evidence { get; init; }
 }
 
-/// <summary>Retries of one step: delay = random(0, min(cap, base * 2^(attempt-1))), known as full jitter.</summary>
+/// <summary>
+/// The retry policy of a step: exponential backoff with full jitter, where delay = random(0, min(cap, base * 2^(attempt-1))).
+/// </summary>
 public sealed record RetryPolicy
 {
-    /// <summary>All tries together, 1 to 20.</summary>
+    /// <summary>The maximum number of attempts including the first, from 1 to 20.</summary>
     public required int MaxAttempts { get; init; }
 
-    /// <summary>Base of the exponential back-off in milliseconds, 0 to 3,600,000. Absent: 200.</summary>
+    /// <summary>The base delay of the backoff in milliseconds, from 0 to 3,600,000. Absent: 200.</summary>
     public long? BaseDelayMs { get; init; }
 
-    /// <summary>Cap of the back-off in milliseconds, up to 86,400,000. Absent: 20,000.</summary>
+    /// <summary>The cap of the backoff in milliseconds, up to 86,400,000. Absent: 20,000.</summary>
     public long? MaxDelayMs { get; init; }
 }
 
-/// <summary>The step that undoes a completed step.</summary>
+/// <summary>Defines how a completed step is compensated.</summary>
 public sealed record CompensationPlan
 {
-    /// <summary>The agent type that carries it out.</summary>
+    /// <summary>The agent type that executes the compensation.</summary>
     public required string AgentType { get; init; }
 
-    /// <summary>JSON object handed to the agent. Absent: the undone step's own input. Its output is handed over beside it.</summary>
+    /// <summary>
+    /// The JSON object that is passed to the agent. Absent: the input of the compensated step. The agent also receives that step's output.
+    /// </summary>
     public JsonElement? Input { get; init; }
 
-    /// <summary>As <see cref="PlanStep.TimeoutMs"/>.</summary>
+    /// <summary>The timeout of one attempt, like <see cref="PlanStep.TimeoutMs"/>.</summary>
     public long? TimeoutMs { get; init; }
 
-    /// <summary>As <see cref="PlanStep.Retry"/>.</summary>
+    /// <summary>The retry policy, like <see cref="PlanStep.Retry"/>.</summary>
     public RetryPolicy? Retry { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>Rules of the messages about whole runs.</summary>
+/// <summary>Validates run messages.</summary>
 internal static class RunRules
 {
     public static void Check(SubmitRun message, Findings findings)
@@ -66,7 +66,7 @@ internal static class RunRules
         }
     }
 
-    /// <summary>Checks the members that decide whose turn it is when steps wait for a slot.</summary>
+    /// <summary>Validates the members that determine the order of steps that wait for a slot.</summary>
     public static void Turn(string? priority, string? fairnessKey, Findings findings)
     {
         findings.Priority("priority", priority);

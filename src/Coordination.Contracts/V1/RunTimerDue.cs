@@ -8,31 +8,34 @@ public sealed record RunBallotDecided : IRunMessage
     public required string StepId { get; init; }
     public required Guid BallotId { get; init; }
 
-    /// <summary>DECIDED or a reason code, also when the ballot was not opened.</summary>
+    /// <summary>DECIDED or a reason code. It is set even if the ballot was not opened.</summary>
     public required string Outcome { get; init; }
 
-    /// <summary>What was decided; absent: nothing may be done.</summary>
+    /// <summary>The option that was chosen. Absent: no action is authorized.</summary>
     public string? Option { get; init; }
 
-    /// <summary>Of the request the ballot was opened with: the run takes an option only of the ballot it asked for. Absent without an option.</summary>
+    /// <summary>
+    /// The hash of the request that opened the ballot. The run accepts an option only from the ballot that it requested. Absent if no
+    /// option was chosen.
+    /// </summary>
     public string? OpeningHash { get; init; }
 
-    /// <summary>For a person to read, up to 500 characters.</summary>
+    /// <summary>A human-readable explanation of up to 500 characters.</summary>
     public string? Detail { get; init; }
 }
 
-/// <summary>A timer of a run has fired. The run's host sends it to itself; nobody else needs it.</summary>
+/// <summary>Signals that a timer of a run has fired. The host sends it to itself, and no other service needs it.</summary>
 [Contract("run.timer-due", 1, 0)]
 public sealed record RunTimerDue : IRunMessage
 {
     public required Guid RunId { get; init; }
 
-    /// <summary>What it is for, for example <c>step-timeout</c>. 1 to 64 characters.</summary>
+    /// <summary>The timer's purpose, for example <c>step-timeout</c>. 1 to 64 characters.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>The step it is for; absent for timers of the whole run.</summary>
+    /// <summary>The step that the timer belongs to. Absent for timers of the whole run.</summary>
     public string? StepId { get; init; }
 
-    /// <summary>The attempt it is for; 0 for timers of the whole run.</summary>
+    /// <summary>The attempt that the timer belongs to, or 0 for timers of the whole run.</summary>
     public required int Attempt { get; init; }
 }

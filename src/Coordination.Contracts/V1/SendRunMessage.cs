@@ -18,7 +18,7 @@ public sealed record SendRunMessage : IRunMessage
     public required JsonElement Payload { get; init; }
 }
 
-/// <summary>A <see cref="SendRunMessage"/> was not stored.</summary>
+/// <summary>Reports that a <see cref="SendRunMessage"/> was not stored.</summary>
 [Contract("run.message-refused", 1, 0)]
 public sealed record RunMessageRefused : IRunMessage
 {
@@ -30,6 +30,6 @@ public sealed record RunMessageRefused : IRunMessage
     /// <summary><c>unknown-run</c>, <c>run-ended</c>, <c>too-large</c>, <c>too-many</c> or <c>id-conflict</c>. A later version may add causes of up to 64 characters.</summary>
     public required string Cause { get; init; }
 
-    /// <summary>The cause in up to 500 characters, for a person to read.</summary>
+    /// <summary>A human-readable description of the cause, up to 500 characters.</summary>
     public required string Detail { get; init; }
 }

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
-/// <summary>Asks an agent type to carry out one attempt of a step.</summary>
+/// <summary>Commands an agent type to execute one attempt of a step.</summary>
 [Contract("step.execute", 1, 5)]
 public sealed record ExecuteStep : IStepMessage
 {
@@ -13,22 +13,29 @@ public sealed record ExecuteStep : IStepMessage
     public string? Contract { get; init; }
     public required JsonElement Input { get; init; }
 
-    /// <summary>Time this attempt may take, in milliseconds from its claim by a worker, at most 7 days.</summary>
+    /// <summary>The timeout of this attempt in milliseconds, measured from when a worker claims it. At most 7 days.</summary>
     public required long TimeoutMs { get; init; }
 
-    /// <summary>Answers to questions the step asked in earlier attempts, by question id.</summary>
+    /// <summary>The answers to the questions that the step asked in earlier attempts, by question id.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Answers { get; init; }
 
-    /// <summary>The decision that allows the step; absent when it needs none. Since 1.1.</summary>
+    /// <summary>The ballot decision that authorizes the step. Absent if the step needs none. Since 1.1.</summary>
     public StepDecision? Decision { get; init; }
 
-    /// <summary>How the plan wants the step tried again: the same holds for the calls within it. Absent: the plan says nothing. Since 1.2.</summary>
+    /// <summary>
+    /// The step's retry policy from the plan, which also applies to the calls within the step. Absent: the plan specifies none. Since 1.2.
+    /// </summary>
     public RetryPolicy? Retry { get; init; }
 
-    /// <summary>A budget covers the step's run, so the worker charges each paid call before it makes it. Since 1.3.</summary>
+    /// <summary>
+    /// Whether a budget covers the step's run. If so, the worker charges each paid call before it makes the call. Since 1.3.
+    /// </summary>
     public bool? Budgeted { get; init; }
 
-    /// <summary>Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can refuse their late calls. Since 1.4.</summary>
+    /// <summary>
+    /// Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can reject their late calls. Since
+    /// 1.4.
+    /// </summary>
     public long? FencingToken { get; init; }
 
     /// <summary>The step's shared records by name. The result must then have the member <c>records</c>, even if nothing changed. Since 1.4.</summary>
@@ -40,26 +47,26 @@ public sealed record ExecuteStep : IStepMessage
     /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.4.</summary>
     public string? FairnessKey { get; init; }
 
-    /// <summary>The run at the top of the tree of child runs. Absent: this run has no parent. Since 1.5.</summary>
+    /// <summary>The root of the tree of child runs. Absent: this run has no parent. Since 1.5.</summary>
     public Guid? RootRunId { get; init; }
 }
 
 /// <summary>A shared record as it was when its lock was granted.</summary>
 public sealed record RecordValue
 {
-    /// <summary>Rises by one with every write; 0 if the record has never been written.</summary>
+    /// <summary>Increases by one with every write. It is 0 if the record has never been written.</summary>
     public required long Version { get; init; }
 
     /// <summary>Any JSON. Absent: the record has no value.</summary>
     public JsonElement? Value { get; init; }
 }
 
-/// <summary>A decision of a ballot, as those name it who act on it.</summary>
+/// <summary>Identifies the ballot decision that authorizes a step.</summary>
 public sealed record StepDecision
 {
     public required Guid BallotId { get; init; }
 
-    /// <summary>What was decided.</summary>
+    /// <summary>The option that was chosen.</summary>
     public required string Option { get; init; }
 }
 
@@ -71,26 +78,26 @@ public sealed record StepProgress : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>0 to 100; absent when unknown.</summary>
+    /// <summary>The progress from 0 to 100. Absent if unknown.</summary>
     public int? Percent { get; init; }
 
-    /// <summary>Up to 500 characters for a person to read.</summary>
+    /// <summary>A human-readable note of up to 500 characters.</summary>
     public string? Note { get; init; }
 
     /// <summary>
-    /// Rises with each report of an attempt. The run keeps the report with the highest, even if the attempt's result has overtaken it. Absent: the report
-    /// counts in the order of arrival, while the attempt runs. Since 1.1.
+    /// Increases with each report of an attempt. The run stores the report with the highest number, even if it arrives after the attempt's
+    /// result. Absent: reports apply in the order of arrival, and only while the attempt is running. Since 1.1.
     /// </summary>
     public long? Sequence { get; init; }
 
-    /// <summary>The attempt is suspended until its next report or its reply. Absent: it is running. Since 1.2.</summary>
+    /// <summary>Set if the attempt is suspended until its next report or its reply. Absent: it is running. Since 1.2.</summary>
     public StepWait? Wait { get; init; }
 
-    /// <summary>The attempt has resumed, after it was queued for so many milliseconds since the end of its wait. Since 1.2.</summary>
+    /// <summary>Set if the attempt has resumed: the milliseconds for which it was queued after its wait ended. Since 1.2.</summary>
     public long? QueuedMs { get; init; }
 }
 
-/// <summary>The attempt succeeded.</summary>
+/// <summary>Reports that an attempt succeeded.</summary>
 /// <remarks>A reply with events is sent as <c>step.completed.v2</c>, so that a host that would lose them cannot read it.</remarks>
 [Contract("step.completed", 1, 4)]
 public sealed record StepCompleted : IStepMessage
@@ -100,14 +107,18 @@ public sealed record StepCompleted : IStepMessage
     public required int Attempt { get; init; }
     public required JsonElement Output { get; init; }
 
-    /// <summary>What the output lacks, in the agent's words, each up to 500 characters, at most 20; absent when it lacks nothing. Since 1.1.</summary>
+    /// <summary>
+    /// The agent's descriptions of what is missing from the output: at most 20, of up to 500 characters each. Absent if nothing is missing.
+    /// Since 1.1.
+    /// </summary>
     public IReadOnlyList<string>? Missing { get; init; }
 
-    /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.2.</summary>
+    /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.2.</summary>
     public long? WorkedMs { get; init; }
 
     /// <summary>
-    /// Effects that the step has made before and did not ask for when it began again: they stay done. At most 20, for a person to read; absent when there are none. Since 1.2.
+    /// Human-readable descriptions of at most 20 effects that the step made earlier but did not request again after it restarted. They
+    /// remain in effect. Absent if there are none. Since 1.2.
     /// </summary>
     public IReadOnlyList<string>? Forgotten { get; init; }
 
@@ -127,11 +138,11 @@ public sealed record StepEvent
     /// <summary>The message type as MassTransit names it, without <c>urn:message:</c>, for example <c>Claims.Contracts:ClaimFinished</c>.</summary>
     public required string Type { get; init; }
 
-    /// <summary>The message, an object.</summary>
+    /// <summary>The event's body, a JSON object.</summary>
     public required JsonElement Message { get; init; }
 }
 
-/// <summary>The attempt (or a compensation) failed.</summary>
+/// <summary>Reports that an attempt or a compensation failed.</summary>
 [Contract("step.failed", 1, 2)]
 public sealed record StepFailed : IStepMessage
 {
@@ -139,50 +150,54 @@ public sealed record StepFailed : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>One of <see cref="FailureClass"/>: decides whether it is tried again.</summary>
+    /// <summary>One of <see cref="FailureClass"/>. It determines whether the step is retried.</summary>
     public required string Class { get; init; }
 
     /// <summary>One of <see cref="ReasonCode"/>.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>Finds the details in the worker's log; exception text never travels.</summary>
+    /// <summary>Identifies the details in the worker's log. Exception text is never sent.</summary>
     public required string IncidentId { get; init; }
 
-    /// <summary>What the agent itself chose to say, up to 500 characters; absent for unexpected exceptions.</summary>
+    /// <summary>The agent's own error message, up to 500 characters. Absent for unexpected exceptions.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>Set when the failed work was the step's compensation.</summary>
+    /// <summary>Set if the step's compensation failed, and not its execution.</summary>
     public bool? Compensating { get; init; }
 
-    /// <summary>No attempt before this time has passed, in milliseconds (a target's <c>Retry-After</c>); absent: not said. Since 1.1.</summary>
+    /// <summary>
+    /// The minimum delay before the next attempt in milliseconds, such as a target's <c>Retry-After</c>. Absent: not specified. Since 1.1.
+    /// </summary>
     public long? RetryAfterMs { get; init; }
 
     /// <summary>
-    /// The worker's contract, where the plan names none and the input is not one that the worker can read: nothing was begun, and an agent of another contract may do it.
-    /// Absent: the failure is the agent's. Since 1.2.
+    /// The worker's contract, if the plan names none and the worker cannot read the input. No work has started, so an agent with another
+    /// contract may execute the step. Absent: the agent itself failed. Since 1.2.
     /// </summary>
     public string? Contract { get; init; }
 
-    /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.2.</summary>
+    /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.2.</summary>
     public long? WorkedMs { get; init; }
 }
 
-/// <summary>The agent needs an answer before it can go on. The step waits, durably, until the deadline.</summary>
+/// <summary>Reports that the agent needs an answer to continue. The step waits durably, at most until the deadline.</summary>
 [Contract("step.input-required", 1, 3)]
 public sealed record InputRequired : IStepMessage
 {
     /// <summary>
-    /// How the ids of questions begin that ask whether an outside effect happened. Their answer is
-    /// <c>{"verdict": "happened" | "did-not-happen" | "compensate", "result"?, "by"?, "note"?}</c>; until it comes the step is in doubt.
+    /// The id prefix of questions that ask whether an external effect happened. Their answer is
+    /// <c>{"verdict": "happened" | "did-not-happen" | "compensate", "result"?, "by"?, "note"?}</c>. The step is in doubt until it is
+    /// answered.
     /// </summary>
     public const string EffectQuestion = "effect:";
 
     /// <summary>
-    /// The id of the question whether a step may call more runs than a tree usually has. Its answer is <c>true</c> or <c>false</c>.
+    /// The id of the question that asks whether a step may exceed its tree's limit on child runs. Its answer is <c>true</c> or
+    /// <c>false</c>.
     /// </summary>
     public const string MoreRunsQuestion = "runs:more";
 
-    /// <summary>The most characters that a question may have, in <see cref="FullText"/>.</summary>
+    /// <summary>The maximum length of a question in <see cref="FullText"/>, in characters.</summary>
     public const int MaxQuestionLength = 32_000;
 
     /// <summary>The maximum size of <see cref="Subject"/> and of <see cref="DefaultAnswer"/>, in bytes of JSON.</summary>
@@ -195,10 +210,10 @@ public sealed record InputRequired : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>Chosen by the agent: 1 to 100 printable ASCII characters.</summary>
+    /// <summary>The id that the agent chose for the question: 1 to 100 printable ASCII characters.</summary>
     public required string QuestionId { get; init; }
 
-    /// <summary>For a person or agent to read, up to 2,000 characters.</summary>
+    /// <summary>The text for the person or agent who answers, up to 2,000 characters.</summary>
     public required string Question { get; init; }
 
     /// <summary>
@@ -207,21 +222,22 @@ public sealed record InputRequired : IStepMessage
     /// </summary>
     public string? FullText { get; init; }
 
-    /// <summary>JSON Schema of the expected answer; absent when any JSON will do.</summary>
+    /// <summary>The JSON Schema of the expected answer. Absent if any JSON is accepted.</summary>
     public JsonElement? AnswerSchema { get; init; }
 
     /// <summary>How long the question stays open, in milliseconds, at most 30 days. Absent: until the run's deadline.</summary>
     public long? DeadlineMs { get; init; }
 
     /// <summary>
-    /// The host starts the next attempt after so many milliseconds even without an answer, at most after 30 days. The question stays open if that attempt asks it again.
-    /// Absent: only an answer resumes the step. Since 1.3.
+    /// The delay in milliseconds, at most 30 days, after which the host starts the next attempt even without an answer. The question stays
+    /// open if that attempt asks it again. Absent: only an answer resumes the step. Since 1.3.
     /// </summary>
     public long? ResumeAfterMs { get; init; }
 
     /// <summary>
-    /// Whether the deadlines and lock hold limits above the step pause until it resumes, within the host's limits. It applies only with <see cref="ResumeAfterMs"/>, to a
-    /// question whose id begins with <c>nondeterminism:</c>. Absent: they keep running. Since 1.3.
+    /// Whether the deadlines and lock hold limits that enclose the step are paused until it resumes, within the host's limits. It applies
+    /// only with <see cref="ResumeAfterMs"/>, to a question whose id begins with <c>nondeterminism:</c>. Absent: they keep running. Since
+    /// 1.3.
     /// </summary>
     public bool? PausesLimits { get; init; }
 
@@ -237,11 +253,11 @@ public sealed record InputRequired : IStepMessage
     /// </summary>
     public JsonElement? DefaultAnswer { get; init; }
 
-    /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
+    /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.1.</summary>
     public long? WorkedMs { get; init; }
 }
 
-/// <summary>Answers a question; the step resumes with a new attempt that sees it.</summary>
+/// <summary>Answers a question. The step resumes with a new attempt, which receives the answer.</summary>
 [Contract("step.input-answered", 1, 0)]
 public sealed record InputAnswered : IRunMessage
 {
@@ -252,7 +268,7 @@ public sealed record InputAnswered : IRunMessage
     public required string AnsweredBy { get; init; }
 }
 
-/// <summary>Tells the workers of an agent type to stop an attempt.</summary>
+/// <summary>Commands the workers of an agent type to cancel an attempt.</summary>
 [Contract("step.cancel", 1, 0)]
 public sealed record CancelStep : IStepMessage
 {
@@ -260,7 +276,7 @@ public sealed record CancelStep : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>The host no longer waits for a reply.</summary>
+    /// <summary>Whether the host has stopped waiting for a reply.</summary>
     public bool? Force { get; init; }
 }
 
@@ -274,11 +290,14 @@ public sealed record CompensateStep : IStepMessage
     public required string AgentType { get; init; }
     public required JsonElement Input { get; init; }
 
-    /// <summary>What the step had returned.</summary>
+    /// <summary>The output of the completed step.</summary>
     public required JsonElement Output { get; init; }
     public required long TimeoutMs { get; init; }
 
-    /// <summary>Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can refuse their late calls. Since 1.1.</summary>
+    /// <summary>
+    /// Set if a lock covers the step. It is higher than the token of every earlier holder, so a target can reject their late calls. Since
+    /// 1.1.
+    /// </summary>
     public long? FencingToken { get; init; }
 
     /// <summary>The step's shared records by name. The result must then have the member <c>records</c>, even if nothing changed. Since 1.1.</summary>
@@ -290,14 +309,14 @@ public sealed record CompensateStep : IStepMessage
     /// <summary>The run's <see cref="SubmitRun.FairnessKey"/>. Since 1.1.</summary>
     public string? FairnessKey { get; init; }
 
-    /// <summary>The run at the top of the tree of child runs. Absent: this run has no parent. Since 1.2.</summary>
+    /// <summary>The root of the tree of child runs. Absent: this run has no parent. Since 1.2.</summary>
     public Guid? RootRunId { get; init; }
 
     /// <summary>The contract that executed the step, and must compensate it. Absent: it is unknown, or another agent type executed the step. Since 1.3.</summary>
     public string? Contract { get; init; }
 }
 
-/// <summary>The compensation succeeded.</summary>
+/// <summary>Reports that a compensation succeeded.</summary>
 [Contract("step.compensated", 1, 2)]
 public sealed record StepCompensated : IStepMessage
 {
@@ -305,7 +324,7 @@ public sealed record StepCompensated : IStepMessage
     public required string StepId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>How long the worker had it, in milliseconds from its claim; absent: not said. Since 1.1.</summary>
+    /// <summary>The worker's processing time in milliseconds, measured from its claim. Absent: not reported. Since 1.1.</summary>
     public long? WorkedMs { get; init; }
 
     /// <summary>The new values of the shared records that were changed, by name. Required, even if empty, when the command had records. Since 1.2.</summary>

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Coordination.Contracts.V1;
 
-/// <summary>Rules of the messages about single steps and about agents.</summary>
+/// <summary>Validates messages about steps and agents.</summary>
 internal static class StepRules
 {
     public static void Check(ExecuteStep message, Findings findings)

@@ -1,6 +1,6 @@
 namespace Coordination.Contracts.V1;
 
-/// <summary>Why an attempt is suspended.</summary>
+/// <summary>Describes why an attempt is suspended.</summary>
 public sealed record StepWait
 {
     /// <summary>The largest duration in a report, 400 days in milliseconds.</summary>
@@ -9,10 +9,10 @@ public sealed record StepWait
     /// <summary>One of <see cref="WaitReason"/>, up to 32 characters. A host shows any other as <c>suspended</c>.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>Completes "The step waits for", in up to 500 characters.</summary>
+    /// <summary>A description of up to 500 characters that completes the sentence "The step waits for".</summary>
     public required string For { get; init; }
 
-    /// <summary>Milliseconds until the wait ends by itself; absent when unknown.</summary>
+    /// <summary>The milliseconds until the wait ends by itself. Absent if unknown.</summary>
     public long? RemainingMs { get; init; }
 
     /// <summary>Milliseconds that the worker spent on the attempt since it started or last resumed it.</summary>
@@ -22,22 +22,22 @@ public sealed record StepWait
 /// <summary>The reasons for which a step is suspended.</summary>
 public static class WaitReason
 {
-    /// <summary>A call may be retried only later.</summary>
+    /// <summary>A call is waiting for its retry delay.</summary>
     public const string Backoff = "backoff";
 
     /// <summary>A child run has not ended.</summary>
     public const string ChildRuns = "child-runs";
 
-    /// <summary>An operator's stop covers the next call.</summary>
+    /// <summary>An operator's stop blocks the next call.</summary>
     public const string Paused = "paused";
 
     /// <summary>The step needs another contract or definition than this worker has.</summary>
     public const string NoCompatibleWorker = "no-compatible-worker";
 
-    /// <summary>The agent sleeps.</summary>
+    /// <summary>The agent is sleeping.</summary>
     public const string Sleep = "sleep";
 
-    /// <summary>A budget is used up.</summary>
+    /// <summary>A budget is exhausted.</summary>
     public const string Budget = "budget";
 
     /// <summary>A backend is at its limit or paused, or its circuit breaker is open.</summary>
@@ -49,7 +49,7 @@ public static class WaitReason
     /// <summary>The agent waits for a message to its run.</summary>
     public const string Message = "message";
 
-    /// <summary>The run's start time has not come. The host reports this reason itself, before it sends the command.</summary>
+    /// <summary>The run's start time is in the future. The host reports this reason itself, before it sends the command.</summary>
     public const string StartTime = "start-time";
 
     /// <summary>Any other reason.</summary>

@@ -5,13 +5,14 @@ using System.Text;
 namespace Coordination.Contracts.V1;
 
 /// <summary>
-/// Signs votes so that they stay provable when the broker that carried them is gone: ECDSA P-256 with SHA-256 over every member of the vote but the signature,
-/// each written as its length in bytes, a colon and its UTF-8 text, an absent one as <c>-</c>. The signature is Base64, of the two numbers side by side (IEEE P1363) or in DER, as
-/// OpenSSL and most languages write it.
+/// Signs votes, so that they can be verified independently of the broker that delivered them. It uses ECDSA P-256 with SHA-256 over every
+/// member of the vote except the signature. Each member is encoded as its length in bytes, a colon and its UTF-8 text, and an absent member
+/// as <c>-</c>. The signature is Base64, either of the two concatenated numbers (IEEE P1363) or of DER, which OpenSSL and most languages
+/// produce.
 /// </summary>
 public static class VoteSignature
 {
-    /// <summary>The bytes that are signed.</summary>
+    /// <summary>Returns the bytes that are signed.</summary>
     public static byte[] Payload(CastVote vote)
     {
         var text = new StringBuilder();
@@ -38,14 +39,14 @@ public static class VoteSignature
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    /// <summary>The vote with its signature.</summary>
+    /// <summary>Returns a copy of the vote with its signature.</summary>
     public static CastVote Sign(CastVote vote, ECDsa privateKey) =>
         vote with
         {
             Signature = Convert.ToBase64String(privateKey.SignData(Payload(vote), HashAlgorithmName.SHA256)),
         };
 
-    /// <summary>Whether the vote carries a signature of this key over exactly its content.</summary>
+    /// <summary>Returns whether the vote has a valid signature of this key over exactly its content.</summary>
     public static bool IsSigned(CastVote vote, ECDsa publicKey)
     {
         if (vote.Signature is not { Length: > 0 and <= 200 } signature)
@@ -64,7 +65,9 @@ public static class VoteSignature
         }
     }
 
-    /// <summary>SEQUENCE of two INTEGERs; a number's leading zeros are left out there, and one is put before a first bit that is set.</summary>
+    /// <summary>
+    /// Converts a DER SEQUENCE of two INTEGERs. DER omits a number's leading zeros, and adds a zero byte if its first bit is set.
+    /// </summary>
     private static byte[] FromDer(byte[] der)
     {
         var plain = new byte[2 * Half];
