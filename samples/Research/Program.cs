@@ -8,6 +8,7 @@ var builder = WebApplication.CreateBuilder(args);
 var settings = builder.Configuration;
 builder.WebHost.UseUrls(settings["urls"] ?? "http://localhost:5080");
 builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Hosting", LogLevel.Information);
+
 string[] reviewers = ["facts", "clarity", "balance"];
 builder.Services.AddCoordination(c =>
 {
@@ -18,22 +19,32 @@ builder.Services.AddCoordination(c =>
         .AddRuns(runs => runs.Loops = LoopPolicy.Hold)
         .AddConsensus(consensus =>
         {
-            Array.ForEach(reviewers, name => consensus.Voters.Add(new VoterProfile { Name = name, Family = "model" }));
+            foreach (var name in reviewers)
+            {
+                consensus.Voters.Add(new VoterProfile { Name = name, Family = "model" });
+            }
+
             consensus.Policies.Add(new BallotPolicy { Name = "review", Voters = [.. reviewers] });
         });
 });
 builder.Services.AddRunClient();
+
 if (settings.GetValue("agents", true))
 {
     builder.Services.ConfigureWorkers(settings.GetSection("workers").Bind).AddModels(settings);
     builder.Services.AddAgent<Lead>("lead", agent => agent.StrictReplay = true);
     builder.Services.AddAgent<Researcher>("researcher", agent => agent.StrictReplay = true);
     builder.Services.AddAgent<Publisher>("publisher", agent => agent.StrictReplay = true);
-    Array.ForEach(reviewers, name => builder.Services.AddVoter<Reviewer>(name));
+    foreach (var name in reviewers)
+    {
+        builder.Services.AddVoter<Reviewer>(name);
+    }
 }
 
 var app = builder.Build();
 await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+
+// Shows the reason on the page when a message or an answer is refused.
 app.Use(
     async (http, next) =>
     {
@@ -47,6 +58,7 @@ app.Use(
         }
     }
 );
+
 var runs = app.Services.GetRequiredService<RunClient>();
 app.MapGet("/", () => Results.Stream(typeof(Lead).Assembly.GetManifestResourceStream("index.html")!, "text/html"));
 
@@ -58,4 +70,5 @@ app.MapPost(
 );
 app.MapPost("/runs/{run}/answers", (Guid run, Answer answer) => runs.AnswerAsync(run, answer.StepId, answer.QuestionId, answer.Yes, "web"));
 app.MapPost("/runs/{run}/corrections", (Guid run, Note correction) => runs.SendAsync(run, "correction", correction));
+
 await app.RunAsync();

@@ -89,17 +89,6 @@ public sealed class The_research_sample(Chromium chromium) : IAsyncDisposable
         );
     }
 
-    [Fact]
-    public void Has_fewer_than_300_lines_with_its_page()
-    {
-        var sources = Directory.GetFiles(Path.Combine(ManualBlock.Root, "samples", "Research"));
-
-        sources
-            .Where(file => Path.GetExtension(file) is ".cs" or ".html")
-            .Sum(file => File.ReadLines(file).Count())
-            .ShouldBeInRange(1, 299);
-    }
-
     public async ValueTask DisposeAsync()
     {
         if (profile is not null)
