@@ -62,12 +62,15 @@ public sealed record RunDetail(
 }
 
 /// <summary>The step that asked for a run, with the name and the status of its own run. Call: the name it gave the run; null: it does not wait for it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ParentView(Guid RunId, string StepId, string? Call, string Name, string Status);
 
 /// <summary>Runs that steps of a run have asked for, in the order of their acceptance: the first hundred. Total: how many there are.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChildrenView(IReadOnlyList<ChildView> Rows, int Total);
 
 /// <summary>A run that a step has asked for. Call: the name the step gave it; null: the step does not wait for it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChildView(
     Guid RunId,
     string StepId,
