@@ -22,7 +22,7 @@ public sealed class The_page_about_one_process : IAsyncDisposable
     {
         public async Task<Posted> ExecuteAsync(Letter letter, AgentContext context, CancellationToken cancellationToken)
         {
-            var post = context.Ask<bool>("post", $"Post it: to '{letter.To}'?");
+            var post = context.AskPerson<bool>("post", $"Post it: to '{letter.To}'?");
             return await context.Effect("post", EffectClass.Idempotent, letter, (_, _) => Task.FromResult(new Posted(post)));
         }
     }

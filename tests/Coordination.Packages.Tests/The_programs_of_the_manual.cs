@@ -18,7 +18,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
 
     [Fact]
     public async Task Begin_with_one_that_also_runs_as_a_file_based_app() =>
-        (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("""completed: {"text":"Welcome, Ada."}""");
+        (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("Welcome, Ada.");
 
     [Theory]
     [InlineData("System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported")]
@@ -47,6 +47,8 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
             {
                 var program = ManualBlock.Of(page).Single(block => block.IsProgram).Text;
                 outside.Write($"{NameOf(page)}/Program.cs", program);
+                foreach (var usings in ManualBlock.Of(page).Where(block => block.IsGlobalUsings))
+                    outside.Write($"{NameOf(page)}/{usings.FileName}", usings.Text);
                 outside.Write($"{NameOf(page)}/{NameOf(page)}.csproj", outside.Project(program.Contains("WebApplication"), Added(page)));
             }
             var all = outside.Write(

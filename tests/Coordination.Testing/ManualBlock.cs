@@ -40,6 +40,9 @@ public sealed partial record ManualBlock(string Page, int Line, string Mark, str
     /// <summary>A whole program of C#, not a part of one.</summary>
     public bool IsProgram => Mark == "csharp" && Text.Split('\n')[0].Split(' ') is ["using", [.., ';']];
 
+    /// <summary>Global usings, which are built together with the program of their page.</summary>
+    public bool IsGlobalUsings => FileName == "GlobalUsings.cs";
+
     /// <summary>The file that the block is the content of, if the line above names one first.</summary>
     public string? FileName { get; private init; }
 

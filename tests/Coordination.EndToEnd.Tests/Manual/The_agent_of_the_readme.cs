@@ -20,6 +20,11 @@ public sealed class The_agent_of_the_readme : IDisposable
 
     public sealed record Refund([property: Range(0, int.MaxValue)] int Cents);
 
+    public static class Agents
+    {
+        public static AgentContract<Complaint, Refund> Refund { get; } = new("refund");
+    }
+
     public sealed class RefundAgent(IChatClient model, IShop shop, IBank bank) : IAgent<Complaint, Refund>
     {
         public async Task<Refund> ExecuteAsync(Complaint complaint, AgentContext context, CancellationToken cancellationToken)
@@ -36,7 +41,8 @@ public sealed class The_agent_of_the_readme : IDisposable
             );
             // A customer can talk a model into any amount, so code caps it and a person approves large ones.
             var cents = Math.Min(proposal.Cents, total);
-            if (cents == 0 || (cents > 2_000 && !context.AskPerson<bool>($"pay-{cents}", $"Refund {cents} cents for {order}?")))
+            var question = new PersonQuestion<bool>($"Refund {cents} cents?") { Subject = complaint, Assignee = "support" };
+            if (cents == 0 || (cents > 2_000 && !await context.AskPersonAsync("approve", question, cancellationToken)))
                 return new Refund(0);
             // Every attempt uses the same idempotency key, so a bank that honors the key pays once.
             await context.Effect(
@@ -63,7 +69,7 @@ public sealed class The_agent_of_the_readme : IDisposable
     public async Task Completes_a_run_in_one_process()
     {
         var (ct, file, bank) = (TestContext.Current.CancellationToken, Path.Combine(folder.FullName, "test.db"), new FakeBank());
-        using var model = new FakeModel("""{"cents":900}""");
+        using var model = new FakeModel("""{"cents":900}""", """{"cents":900}""");
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
 
@@ -72,16 +78,21 @@ public sealed class The_agent_of_the_readme : IDisposable
             .Services.AddSingleton<IChatClient>(model)
             .AddSingleton<IShop>(shop)
             .AddSingleton<IBank>(bank)
-            .AddAgent<RefundAgent>("refund");
+            .AddAgent<RefundAgent>(Agents.Refund);
         using var host = builder.Build();
         await host.StartAsync(ct);
 
         var runs = host.Services.GetRequiredService<RunClient>();
-        var plan = Plan.Named("complaint").Step("pay", "refund", new Complaint("A-17", "The cup arrived broken."));
-        var run = await runs.WaitAsync(await runs.SubmitAsync(plan, cancellationToken: ct), TimeSpan.FromMinutes(1), ct);
-        run.Status.ShouldBe("completed");
+        var complaint = new Complaint("A-17", "The cup arrived broken.");
+        var run = await runs.SubmitAsync(Agents.Refund, complaint, cancellationToken: ct);
+        (await runs.WaitAsync(run, TimeSpan.FromMinutes(1), ct)).Value.Cents.ShouldBe(900);
 
         bank.Calls.ShouldHaveSingleItem().Cents.ShouldBe(900);
+
+        // Two submissions with one idempotency key are one more run.
+        (await SubmitAsync(runs, complaint, "T-1")).Cents.ShouldBe(900);
+        (await SubmitAsync(runs, complaint, "T-1")).Cents.ShouldBe(900);
+        bank.Calls.Count.ShouldBe(2);
         await host.StopAsync(ct);
     }
 
@@ -150,10 +161,11 @@ public sealed class The_agent_of_the_readme : IDisposable
         var (bank, first) = (new FakeBank(), new TestAgentContext());
         var agent = new RefundAgent(model, new FakeShop(2_001), bank);
         await Should.ThrowAsync<InputRequiredException>(agent.ExecuteAsync(Broken, first, CancellationToken.None));
-        first.Question.ShouldNotBeNull().QuestionId.ShouldBe("pay-2001");
+        var asked = first.Question.ShouldNotBeNull();
+        (asked.Question, asked.Assignee).ShouldBe(("Refund 2001 cents?", "support"));
         bank.Calls.ShouldBeEmpty();
 
-        await agent.ExecuteAsync(Broken, await first.NextAttemptAsync("pay-2001", isApproved), CancellationToken.None);
+        await agent.ExecuteAsync(Broken, await first.NextAttemptAsync(asked.QuestionId, isApproved), CancellationToken.None);
 
         bank.Calls.Select(call => call.Cents).ShouldBe(isApproved ? [2_001] : []);
     }
@@ -162,6 +174,13 @@ public sealed class The_agent_of_the_readme : IDisposable
     {
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         folder.Delete(recursive: true);
+    }
+
+    private static async Task<Refund> SubmitAsync(RunClient runs, Complaint complaint, string ticketId)
+    {
+        var run = await runs.SubmitAsync(Agents.Refund, complaint, new() { IdempotencyKey = ticketId });
+        Refund refund = (await runs.WaitAsync(run, TimeSpan.FromMinutes(1))).Value;
+        return refund;
     }
 
     private sealed class FakeShop(int total = 4_200) : IShop

@@ -1,3 +1,4 @@
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
@@ -24,9 +25,21 @@ internal static class Code_of_the_manual
     {
         public record Visitor(string Name);
 
+        public record Greeting(string Text);
+
+        static partial class Agents
+        {
+            public static AgentContract<Visitor, Greeting> Greeter { get; } = new("greeter");
+        }
+
         record Text(string Value);
 
         record Count(int Words);
+
+        static partial class Agents
+        {
+            public static AgentContract<Text, Count> Counter { get; } = new("counter");
+        }
 
         class Counter : IAgent<Text, Count>
         {
@@ -34,32 +47,36 @@ internal static class Code_of_the_manual
                 Task.FromResult(new Count(text.Value.Split(' ').Length));
         }
 
-        public static PlanBuilder Second() =>
-            Plan.Named("greeting")
-                .Step("greet", "greeter", new Visitor("Ada"))
-                .Step("count", "counter", inputFrom: new Dictionary<string, string> { ["value"] = "greet#/text" });
+        public static async Task SecondAsync(RunClient runs)
+        {
+            var plan = Plan.Named("greeting");
+            var greet = plan.AddStep("greet", Agents.Greeter, new Visitor("Ada"));
+            var count = plan.AddStep("count", Agents.Counter, () => new Text(greet.Output.Text));
+            var ended = await runs.WaitAsync(await runs.SubmitAsync(plan), TimeSpan.FromSeconds(30));
+            Console.WriteLine(ended.Output(count).Words);
+        }
 
         public static void OnServers(HostApplicationBuilder builder)
         {
             builder.Services.AddCoordination(c =>
                 c.UseRabbitMq(builder.Configuration["Coordination:Broker"]!).UsePostgres(builder.Configuration["Coordination:Database"]!)
             );
-            builder.Services.AddAgent<Counter>("counter");
+            builder.Services.AddAgent<Counter>(Agents.Counter);
         }
 
         public static void Alone(HostApplicationBuilder builder) =>
             builder.Services.AddCoordinationClient("Host=localhost;Database=coordination;Username=postgres;Password=secret");
 
-        public static async Task<Guid> TwiceAsync(RunClient runs, PlanBuilder plan, Purchase order)
+        public static async Task<Guid> TwiceAsync(RunClient runs, Visitor visitor, string requestId)
         {
-            var id = await runs.SubmitAsync(plan, new SubmitOptions { RunId = order.Id });
-            return id;
+            var run = await runs.SubmitAsync(Agents.Greeter, visitor, new() { IdempotencyKey = requestId });
+            return run;
         }
 
-        public static async Task<RunInfo> CancelAsync(RunClient runs, Guid id)
+        public static async Task<RunInfo> CancelAsync(RunClient runs, RunHandle<Greeting> run)
         {
-            await runs.CancelAsync(id, requestedBy: "ana", note: "ordered by mistake");
-            var ended = await runs.WaitAsync(id, TimeSpan.FromMinutes(1));
+            await runs.CancelAsync(run, requestedBy: "ana", note: "ordered by mistake");
+            var ended = await runs.WaitAsync(run.RunId, TimeSpan.FromMinutes(1));
             return ended;
         }
 
@@ -69,6 +86,29 @@ internal static class Code_of_the_manual
         }
 
         private static readonly EffectTool Refund = new("refund", EffectClass.Keyed) { Scope = ["order"] };
+    }
+
+    internal static class FirstBallot
+    {
+        enum Verdict
+        {
+            Refund,
+            Review,
+        }
+
+        class Decider : IAgent<RefundCase, Decision>
+        {
+            public async Task<Decision> ExecuteAsync(RefundCase refund, AgentContext context, CancellationToken cancellationToken)
+            {
+                var vote = await context.VoteAsync<Verdict>("vote", policy: "refund", "Refund at once?", refund, cancellationToken);
+                return new Decision(Approved: vote.Choice is Verdict.Refund);
+            }
+        }
+
+        record Decision(bool Approved);
+
+        public static void Register(IServiceCollection services) =>
+            services.AddAgent<Decider>(new AgentContract<RefundCase, Decision>("decider"));
     }
 
     internal static class Consensus
@@ -147,7 +187,7 @@ internal static class Code_of_the_manual
             {
                 var draft = await WriteAsync(letter, context);
                 await context.ReportProgressAsync(50, "drafted", cancellationToken);
-                if (!context.Ask<bool>("post", $"Post this answer to {letter.From}? {draft}"))
+                if (!context.AskPerson<bool>("post", $"Post this answer to {letter.From}? {draft}"))
                     return new Reply("");
                 if (!desk.IsOpen)
                     throw new TransientFailure("The desk is closed.") { RetryAfter = TimeSpan.FromHours(1) };

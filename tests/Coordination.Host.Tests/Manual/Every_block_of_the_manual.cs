@@ -71,7 +71,7 @@ public sealed partial class Every_block_of_the_manual
     [Fact]
     public void Of_Csharp_is_a_program_that_is_built_or_stands_in_one() =>
         ManualBlock
-            .All.Where(block => block is { Mark: "csharp", IsProgram: false })
+            .All.Where(block => block is { Mark: "csharp", IsProgram: false, IsGlobalUsings: false })
             .Where(block => block.Text.Split("\n\n").Any(part => !Compiled.Value.Contains(Bare(part), StringComparison.Ordinal)))
             .Select(block => $"{block.Place} is in no test: put it into {nameof(Code_of_the_manual)}, or into one that runs it")
             .ShouldBeEmpty();
