@@ -1,6 +1,7 @@
 using MassTransit;
 using MassTransit.Configuration;
 using MassTransit.DependencyInjection;
+using MassTransit.Monitoring;
 using MassTransit.Transports;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -44,6 +45,11 @@ internal static class BusRegistration
     /// <summary>Unlike <c>AddMassTransit</c>, this leaves the bus out of the application's hosted service, health checks and observers.</summary>
     private static void AddIsolated(IServiceCollection services, Action<IBusRegistrationConfigurator> configure)
     {
+        // Only AddMassTransit names MassTransit's metrics, and no bus starts without the names. These come first, so that the application's override them.
+        services.Insert(
+            0,
+            ServiceDescriptor.Singleton<IConfigureOptions<InstrumentationOptions>, ConfigureDefaultInstrumentationOptions>()
+        );
         var before = services.ToHashSet();
         services.AddSingleton<IHostedService>(provider =>
         {
