@@ -14,8 +14,8 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.JournalLine))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.ModelPrice))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.Plan))]
+#pragma warning disable RS0026 // As at the declarations of these overloads: no call is ambiguous.
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.PlanBuilder))]
-#pragma warning disable RS0026 // As at RunClient.SubmitInTransactionAsync: no call is ambiguous.
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.RunClient))]
 #pragma warning restore RS0026
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.RunInfo))]

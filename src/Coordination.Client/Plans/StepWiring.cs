@@ -25,7 +25,8 @@ internal sealed class StepWiring(object plan)
         {
             throw new ArgumentException(
                 $"The input of step '{stepId}' cannot be wired: {refusal.Message}. Compute the value in an agent, between two calls of context.CallAsync.",
-                nameof(input)
+                nameof(input),
+                refusal
             );
         }
     }

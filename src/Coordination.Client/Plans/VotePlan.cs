@@ -34,7 +34,7 @@ internal static class VotePlan
         if (BodyReference.IsIn(input))
             findings.Fault("The subject", $"has the reserved member '{BodyReference.Member}'");
         if (findings.Problems.Count > 0)
-            throw new ArgumentException(string.Join(' ', findings.Problems.Select(problem => problem.Message)));
+            throw new ArgumentException(string.Join(' ', findings.Problems.Select(problem => problem.Message)), nameof(question));
 
         var decision = new DecisionPlan
         {
