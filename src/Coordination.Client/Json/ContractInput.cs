@@ -13,12 +13,22 @@ internal static class ContractInput
     private static readonly JsonSerializerOptions WithoutUnset = Omitting(IsUnset);
     private static readonly JsonSerializerOptions WithoutDefaults = Omitting(IsDeclaredDefault);
 
-    public static JsonElement Of<T>(T value) => Of(value, typeof(T));
-
     /// <summary>Returns the shortest form from which the agent reads the same value. A null property with an initializer, for example, must be written.</summary>
+    /// <exception cref="ArgumentException">The agent would not receive a member, such as one of a derived type.</exception>
     public static JsonElement Of(object? value, Type type)
     {
         var whole = WholeJson.Of(value, type);
+        if (
+            OmittedMembers.Of(value, type, withUnreadable: true).Find(member => member is { IsReadable: false, Value: not null }) is
+            { } lost
+        )
+        {
+            throw new ArgumentException(
+                $"The agent would not receive '/{string.Join('/', [.. lost.Owner, lost.Name])}' of its input. Make the member public, list its type with [JsonDerivedType], or mark it [JsonIgnore].",
+                nameof(value)
+            );
+        }
+
         foreach (var options in (JsonSerializerOptions[])[WithoutUnset, WithoutDefaults])
         {
             var shorter = WholeJson.Of(value, type, options);

@@ -10,6 +10,9 @@ namespace Coordination.Client;
 internal sealed class StepWiring(object plan)
 {
     public Dictionary<string, JsonElement> Input { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The known members with their defaults written out.</summary>
+    public Dictionary<string, JsonElement> WholeInput { get; } = new(StringComparer.Ordinal);
     public Dictionary<string, string> InputFrom { get; } = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">A plan cannot express the expression.</exception>
@@ -101,16 +104,23 @@ internal sealed class StepWiring(object plan)
     {
         // An initializer replaces the constructor's argument.
         Input.Remove(member.Name);
+        WholeInput.Remove(member.Name);
         InputFrom.Remove(member.Name);
         if (OutputPath.IsIn(source))
         {
             Wire(member, PathOf(member, source));
         }
-        else if (OutputPath.ValueOf(source) is var value && !ContractInput.IsDeclaredDefault(member, value))
+        else
         {
-            Input[member.Name] = member.CustomConverter is { } converter
+            var value = OutputPath.ValueOf(source);
+            var converted = member.CustomConverter is { } converter
                 ? JsonSerializer.SerializeToElement(value, member.PropertyType, With(converter))
-                : ContractInput.Of(value, member.PropertyType);
+                : (JsonElement?)null;
+            WholeInput[member.Name] = converted ?? WholeJson.Of(value, member.PropertyType);
+            if (!ContractInput.IsDeclaredDefault(member, value))
+            {
+                Input[member.Name] = converted ?? ContractInput.Of(value, member.PropertyType);
+            }
         }
     }
 

@@ -1,13 +1,17 @@
 using System.Linq.Expressions;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
 
 // Steps that are added by their contracts.
 public sealed partial class PlanBuilder
 {
-    private bool hasTypedSteps;
+    /// <summary>The input of each typed step with its unset members, by the step's position.</summary>
+    private readonly Dictionary<int, JsonElement> wholeInputs = [];
 
 #pragma warning disable RS0026 // The overloads differ in their third parameter, which is required.
     /// <summary>Adds a step whose input is known now. As a child run, a plan with such a step inherits its parent's deadline, unless it has its own.</summary>
@@ -25,7 +29,7 @@ public sealed partial class PlanBuilder
     )
     {
         ArgumentNullException.ThrowIfNull(input);
-        return Add(id, agent, ContractInput.Of(input), inputFrom: null, options);
+        return Add(id, agent, ContractInput.Of(input, typeof(TInput)), WholeJson.Of(input), inputFrom: null, options);
     }
 
     /// <summary>Adds a step whose input uses the outputs of earlier steps, and that therefore waits for them.</summary>
@@ -52,7 +56,7 @@ public sealed partial class PlanBuilder
         }
 
         var wiring = StepWiring.Of(id, input, this);
-        return Add(id, agent, wiring.Input, wiring.InputFrom, options);
+        return Add(id, agent, wiring.Input, WholeJson.Of(wiring.WholeInput), wiring.InputFrom, options);
     }
 #pragma warning restore RS0026
 
@@ -69,6 +73,7 @@ public sealed partial class PlanBuilder
         string id,
         AgentContract<TInput, TOutput> agent,
         object input,
+        JsonElement wholeInput,
         IReadOnlyDictionary<string, string>? inputFrom,
         PlanStepOptions? options
     )
@@ -89,7 +94,36 @@ public sealed partial class PlanBuilder
             contract: agent.Name,
             decision: options.Decision
         );
-        hasTypedSteps = true;
+        wholeInputs[steps.Count - 1] = wholeInput;
         return new(id, this);
+    }
+
+    /// <summary>Writes out the unset members that the host needs: all of them for a decision, and otherwise those that the names of locks use.</summary>
+    private PlanStep WithNeededDefaults(PlanStep step, int position)
+    {
+        if (!wholeInputs.TryGetValue(position, out var whole) || whole.ValueKind != JsonValueKind.Object)
+        {
+            return step;
+        }
+
+        if (step.Decision is not null)
+        {
+            return step with { Input = whole };
+        }
+
+        var missing = (step.Locks ?? [])
+            .Concat(step.Records ?? [])
+            .SelectMany(template => LockNames.Pointers(template ?? ""))
+            .Where(pointer => JsonPointer.Find(step.Input!.Value, pointer) is null && JsonPointer.Find(whole, pointer) is not null)
+            .Select(pointer => JsonPointer.Tokens(pointer)[0])
+            .ToList();
+        if (missing.Count == 0)
+        {
+            return step;
+        }
+
+        var input = JsonObject.Create(step.Input!.Value)!;
+        missing.ForEach(member => input[member] = JsonSerializer.SerializeToNode(whole.GetProperty(member)));
+        return step with { Input = WholeJson.Of(input) };
     }
 }

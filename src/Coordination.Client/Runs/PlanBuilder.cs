@@ -204,9 +204,9 @@ public sealed partial class PlanBuilder
         new()
         {
             Name = name,
-            Steps = [.. steps],
+            Steps = [.. steps.Select(WithNeededDefaults)],
             DeadlineMs = Milliseconds(deadline),
-            InheritDeadline = hasTypedSteps && deadline is null ? true : null,
+            InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
             Calls = calls,
             Budget = budget,
             Locks = runLocks,

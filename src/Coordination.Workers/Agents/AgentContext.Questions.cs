@@ -76,7 +76,20 @@ public abstract partial class AgentContext
             var (answer, due) = (ask(waits.Token), StartSleepAsync(after, isTimeLimit: true, waits.Token));
             if (await Task.WhenAny(answer, due) == due && due.IsCompletedSuccessfully)
             {
-                await remind(cancellationToken);
+                var reminding = remind(waits.Token);
+                if (await Task.WhenAny(reminding, answer) == answer)
+                {
+                    CancelUnlessSuspended();
+                }
+
+                try
+                {
+                    await reminding;
+                }
+                catch (OperationCanceledException) when (waits.IsCancellationRequested)
+                {
+                    // The answer has made the rest of the reminder needless.
+                }
             }
 
             return await answer;

@@ -22,7 +22,7 @@ public sealed class PersonQuestion<T>(string text)
 
     /// <summary>
     /// Code that runs if the question is still open this long after the call. It is replayed like the rest of the agent, so send the reminder in an effect. The question
-    /// stays open meanwhile, and its answer is returned after the code has ended. If the code throws, the call throws.
+    /// stays open meanwhile. An answer cancels the code's token, and is returned after the code has ended. If the code throws, the call throws.
     /// </summary>
     public (TimeSpan After, Func<CancellationToken, Task> Send)? Reminder { get; init; }
 }

@@ -34,7 +34,17 @@ internal static class FailureClassifier
         .. typeof(ReasonCode).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (string)field.GetRawConstantValue()!),
     ];
 
-    public static Verdict Classify(Exception exception, AgentOptions options) =>
+    public static Verdict Classify(Exception exception, AgentOptions options)
+    {
+        var verdict = ByType(exception, options);
+        return verdict.Detail is null && IsRefusedCall(exception) ? verdict with { Detail = Detail(exception) } : verdict;
+    }
+
+    /// <summary>Whether this library has refused the agent's arguments. Its own messages may travel to the run.</summary>
+    private static bool IsRefusedCall(Exception exception) =>
+        exception.GetType() == typeof(ArgumentException) && exception.Source is "Coordination.Workers" or "Coordination.Client";
+
+    private static Verdict ByType(Exception exception, AgentOptions options) =>
         exception switch
         {
             PermanentFailure failure => new(FailureClass.Permanent, Code(failure.ReasonCode, ReasonCode.NonRetryable), Detail(failure)),

@@ -27,6 +27,8 @@ public sealed class A_contract
 
         var refused = await service.Runs.SubmitAsync(Agents.Payer, new("c2", -1));
         (await Should.ThrowAsync<RunFailure>(service.Runs.WaitAsync(refused, Fleet.Soon))).Message.ShouldContain("Nothing to pay");
+        var misused = await service.Runs.SubmitAsync(Settler, new("not valid", 1));
+        (await Should.ThrowAsync<RunFailure>(service.Runs.WaitAsync(misused, Fleet.Soon))).Message.ShouldContain("without spaces");
         (await service.Runs.WaitAsync(await service.Runs.SubmitAsync(Agents.Clerk, new("c3", 1)), Fleet.Soon)).Value.ShouldBeNull();
     }
 
@@ -76,7 +78,7 @@ public sealed class A_contract
     {
         public async Task<Settled> ExecuteAsync(Payout input, AgentContext context, CancellationToken cancellationToken)
         {
-            var note = await context.CallAsync("note", Agents.Clerk, input, cancellationToken);
+            var note = await context.CallAsync(input.Claim, Agents.Clerk, input, cancellationToken);
             var plan = Plan.Named("settle");
             var pay = plan.AddStep("pay", Agents.Payer, input);
             var book = plan.AddStep("book", Agents.Ledger, () => new(input.Claim, pay.Output.Cents, pay.Output.Id));

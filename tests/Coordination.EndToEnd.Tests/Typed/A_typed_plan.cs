@@ -74,6 +74,30 @@ public sealed class A_typed_plan
         InputOf(new AgentContract<Letter, Letter>("mailer"), new() { Language = null }).ShouldBe("""{"language":null}""");
     }
 
+    [Fact]
+    public void Writes_a_default_that_a_lock_or_a_decision_needs()
+    {
+        var decision = new DecisionPlan
+        {
+            Policy = "p",
+            Question = "Pay?",
+            Allow = "yes",
+            Others = ["no"],
+        };
+        plan.AddStep("book", Agents.Ledger, () => new("c1", 1, pay.Output.Id));
+        plan.Locks("fx/{/currency}").AddStep("again", Agents.Payer, new("c1", 1), new() { Decision = decision });
+
+        var steps = plan.Build().Steps;
+        $"{steps[1].Input}".ShouldBe("""{"claim":"c1","cents":1,"currency":"EUR"}""");
+        $"{steps[2].Input}".ShouldBe("""{"claim":"c1","cents":1,"copies":1,"note":null}""");
+    }
+
+    [Fact]
+    public void Refuses_an_input_of_which_the_agent_would_get_only_a_part() =>
+        Should
+            .Throw<ArgumentException>(() => InputOf(new AgentContract<Letter, Letter>("mailer"), new Parcel(500)))
+            .Message.ShouldContain("would not receive '/grams'");
+
     private string Refusal(Expression<Func<Booking>> input) =>
         Should.Throw<ArgumentException>(() => plan.AddStep("book", Agents.Ledger, input)).Message;
 
@@ -82,7 +106,9 @@ public sealed class A_typed_plan
 
     private static string Json(RunPlan built) => JsonSerializer.Serialize(built, ContractJson.Options);
 
-    public sealed record Letter
+    public sealed record Parcel(int Grams) : Letter;
+
+    public record Letter
     {
         public string? Language { get; init; } = "en";
     }

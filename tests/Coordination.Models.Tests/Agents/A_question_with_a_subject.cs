@@ -112,6 +112,26 @@ public sealed class A_question_with_a_subject
         outbox.Reminders.ShouldBe(1);
     }
 
+    [Fact]
+    public async Task Ends_a_reminder_that_still_waits_when_the_default_applies()
+    {
+        await using var host = await Embedded.StartAsync(agent: options => options.StrictReplay = true);
+
+        var run = await host.SubmitAsync(context =>
+            context.AskPersonAsync<string>(
+                "approve",
+                new("Pay?")
+                {
+                    Reminder = (TimeSpan.FromMilliseconds(100), token => context.SleepAsync(TimeSpan.FromDays(1), token)),
+                    Default = (TimeSpan.FromSeconds(1), "no"),
+                },
+                Token
+            )
+        );
+
+        (await host.Runs.WaitAsync(new RunHandle<Done>(run), Embedded.Patience, Token)).Value.Text.ShouldBe("no");
+    }
+
     private static Task<bool> AskAsync(AgentContext context, object subject) =>
         context.AskPersonAsync<bool>("approve", new("Pay?") { Subject = subject }, Token);
 
