@@ -21,6 +21,8 @@ COPY src/Coordination.Store.Sqlite/*.csproj src/Coordination.Store.Sqlite/packag
 COPY src/Coordination.Client/*.csproj src/Coordination.Client/packages.lock.json src/Coordination.Client/
 COPY src/Coordination.Persistence/*.csproj src/Coordination.Persistence/packages.lock.json src/Coordination.Persistence/
 COPY src/Coordination.Sagas/*.csproj src/Coordination.Sagas/packages.lock.json src/Coordination.Sagas/
+COPY src/Coordination.Analyzers/*.csproj src/Coordination.Analyzers/packages.lock.json src/Coordination.Analyzers/
+COPY src/Coordination.Workers/buildTransitive/ src/Coordination.Workers/buildTransitive/
 COPY src/Coordination.Workers/*.csproj src/Coordination.Workers/packages.lock.json src/Coordination.Workers/
 COPY src/Coordination.Mcp/*.csproj src/Coordination.Mcp/packages.lock.json src/Coordination.Mcp/
 COPY src/Coordination.Operations/*.csproj src/Coordination.Operations/packages.lock.json src/Coordination.Operations/
@@ -29,6 +31,7 @@ COPY src/Coordination.Monitor/*.csproj src/Coordination.Monitor/*.targets src/Co
 COPY src/Coordination.Mcp.Server/*.csproj src/Coordination.Mcp.Server/packages.lock.json src/Coordination.Mcp.Server/
 COPY src/Coordination.Telemetry/*.csproj src/Coordination.Telemetry/packages.lock.json src/Coordination.Telemetry/
 COPY src/Coordination.Host/*.csproj src/Coordination.Host/packages.lock.json src/Coordination.Host/
+COPY samples/Directory.Build.targets samples/
 COPY samples/TicketTriage/*.csproj samples/TicketTriage/packages.lock.json samples/TicketTriage/
 RUN --mount=type=cache,target=/nuget \
     dotnet restore src/Coordination.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} -p:PublishReadyToRun=true \

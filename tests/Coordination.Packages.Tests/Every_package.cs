@@ -83,6 +83,17 @@ public sealed class Every_package(Feed feed)
         Encoding.UTF8.GetString(package.Read("asyncapi.json")).ShouldBe(Checkout.Read("docs/reference/asyncapi.json"));
     }
 
+    [Fact]
+    public void With_the_workers_has_the_analyzer()
+    {
+        using var package = feed.Open("Coordination.Workers");
+
+        var sources = package.SourcesOf("analyzers/dotnet/cs/Coordination.Analyzers.dll");
+
+        sources.ShouldNotBeEmpty();
+        sources.ShouldAllBe(source => source.StartsWith(Feed.IsRelease ? "/_/" : Checkout.Root, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("Coordination.Monitor", "lib/net10.0/Coordination.Monitor.dll")]
     [InlineData(Feed.Tool, "tools/net10.0/any/Coordination.Monitor.dll")]

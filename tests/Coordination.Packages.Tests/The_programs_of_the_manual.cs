@@ -31,6 +31,21 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
     [Fact]
     public void Are_built() => folder.Pages.ShouldContain("docs/start/first-ballot.md");
 
+    [Fact]
+    public void Break_no_rule_of_the_analyzer() => folder.Reports.Where(line => !line.Contains(CarelessAgent.Strict)).ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("COORD001")]
+    [InlineData("COORD002")]
+    [InlineData("COORD003")]
+    public void Are_built_beside_a_careless_agent_that_gets_warnings_only_under_strict_analysis(string rule)
+    {
+        var reports = folder.Reports.Where(line => line.Contains(rule)).ToList();
+
+        reports.ShouldNotBeEmpty();
+        reports.ShouldAllBe(line => line.Contains(CarelessAgent.Strict) && line.Contains($"warning {rule}"));
+    }
+
     /// <summary>All of them side by side: one build takes less than one for each.</summary>
     public sealed class Folder(Feed feed) : IAsyncLifetime
     {
@@ -41,8 +56,15 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
         public IReadOnlyList<string> Pages { get; } =
         [.. ManualBlock.All.Concat(ManualBlock.Of(Client)).Where(block => block.IsProgram).Select(block => block.Page)];
 
+        /// <summary>The lines of the build's output that come from the analyzer.</summary>
+        public IReadOnlyList<string> Reports { get; private set; } = [];
+
         public async ValueTask InitializeAsync()
         {
+            outside.Write(
+                "Directory.Build.props",
+                "<Project><PropertyGroup><CoordinationAnalysis>strict</CoordinationAnalysis></PropertyGroup></Project>"
+            );
             foreach (var page in Pages)
             {
                 var program = ManualBlock.Of(page).Single(block => block.IsProgram).Text;
@@ -51,11 +73,12 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
                     outside.Write($"{NameOf(page)}/{usings.FileName}", usings.Text);
                 outside.Write($"{NameOf(page)}/{NameOf(page)}.csproj", outside.Project(program.Contains("WebApplication"), Added(page)));
             }
+            var projects = Pages.Select(NameOf).Concat(CarelessAgent.WriteProjects(outside, version));
             var all = outside.Write(
                 "all.slnx",
-                $"<Solution>{string.Concat(Pages.Select(page => $"""<Project Path="{NameOf(page)}/{NameOf(page)}.csproj" />"""))}</Solution>"
+                $"<Solution>{string.Concat(projects.Select(name => $"""<Project Path="{name}/{name}.csproj" />"""))}</Solution>"
             );
-            await outside.RunAsync("dotnet", "build", all);
+            Reports = [.. (await outside.RunAsync("dotnet", "build", all)).Split('\n').Where(line => line.Contains(" COORD0"))];
         }
 
         public Task<string> RunAsync(string page) =>

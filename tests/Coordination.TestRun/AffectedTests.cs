@@ -10,6 +10,7 @@ internal static class AffectedTests
     private static readonly Dictionary<string, string[]> Programs = new(StringComparer.OrdinalIgnoreCase)
     {
         ["AgentFramework"] = ["Models"],
+        ["Analyzers"] = ["EndToEnd"],
         ["AspNetCore"] = ["Monitor"],
         ["Claims"] = ["Host"],
         ["Client"] = ["Workers", "Sagas"],

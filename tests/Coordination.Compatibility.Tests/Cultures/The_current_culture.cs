@@ -7,7 +7,8 @@ namespace Coordination.Compatibility.Tests.Cultures;
 [Trait("tier", "ci")]
 public sealed class The_current_culture
 {
-    public static TheoryData<string> Projects() => [.. Source.Projects()];
+    // The analyzer runs in the compiler, whose assemblies it needs to load.
+    public static TheoryData<string> Projects() => [.. Source.Projects().Where(project => project != "Coordination.Analyzers")];
 
     [Fact]
     public void Of_a_test_is_German_with_ICU()

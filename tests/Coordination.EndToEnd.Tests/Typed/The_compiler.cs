@@ -5,7 +5,7 @@ namespace Coordination.EndToEnd.Tests.Typed;
 
 public sealed class The_compiler
 {
-    private static readonly CSharpCompilation Empty = CSharpCompilation.Create(
+    internal static readonly CSharpCompilation Empty = CSharpCompilation.Create(
         "program",
         references: ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
             .Split(Path.PathSeparator)

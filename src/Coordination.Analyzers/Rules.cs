@@ -1,0 +1,45 @@
+using Microsoft.CodeAnalysis;
+
+namespace Coordination.Analyzers;
+
+/// <summary>The diagnostics. Only a use of the typed API can be an error, so programs of earlier releases keep building.</summary>
+internal static class Rules
+{
+    private const string Category = "Coordination";
+
+    public static readonly DiagnosticDescriptor UnrecordedValue = new(
+        "COORD001",
+        "A journaled call gets a value that changes in a replay",
+        "{0} has another value in each replay, so this step's call of {1} will not match its history. Use {2} instead.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor DirectModelCall = new(
+        "COORD002",
+        "A model call bypasses the journal",
+        "Each replay pays for this model call again, and no budget counts it. Call context.Model({0}).{1} instead.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor WriteOutsideEffect = new(
+        "COORD003",
+        "A write is outside an effect",
+        "Each replay repeats this call of {0}. {1}.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor CertainFailure = new(
+        "COORD004",
+        "A use of a typed contract always throws",
+        "{0}. {1}.",
+        Category,
+        DiagnosticSeverity.Error,
+        isEnabledByDefault: true
+    );
+}

@@ -1,0 +1,114 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Coordination.Analyzers;
+
+/// <summary>The body of a method that a worker calls, and calls again in each replay.</summary>
+internal sealed class StepBody
+{
+    public const string Context = "Coordination.Workers.AgentContext";
+
+    private readonly Dictionary<ISymbol, IOperation> initializers = new(SymbolEqualityComparer.Default);
+    private readonly HashSet<ISymbol> reassigned = new(SymbolEqualityComparer.Default);
+
+    public StepBody(IOperation body)
+    {
+        Calls = [.. Walk(body, operation => operation.ChildOperations).OfType<IInvocationOperation>()];
+        foreach (var operation in body.Descendants())
+        {
+            if (operation is IVariableDeclaratorOperation { Initializer.Value: { } value } declarator)
+            {
+                initializers[declarator.Symbol] = value;
+            }
+            else if (VariableOf(operation) is { } variable && IsWritten(operation))
+            {
+                reassigned.Add(variable);
+            }
+        }
+    }
+
+    /// <summary>The calls outside lambdas and local functions, which may be the call of an effect.</summary>
+    public IReadOnlyList<IInvocationOperation> Calls { get; }
+
+    /// <summary>Whether the method implements an agent's or a voter's interface. An effect may call any other method.</summary>
+    public static bool IsStep(IMethodSymbol method) =>
+        method.Parameters.Any(parameter => parameter.Type.Name == "AgentContext")
+        && method
+            .ContainingType.AllInterfaces.Where(one =>
+                one.FullName()
+                    is "Coordination.Workers.IAgent"
+                        or "Coordination.Workers.ICompensatingAgent"
+                        or "Coordination.Workers.IVoter"
+            )
+            .SelectMany(one => one.GetMembers())
+            .Any(member => IsOrOverrides(method, method.ContainingType.FindImplementationForInterfaceMember(member)));
+
+    /// <summary>The operations that a value is computed from, also through locals that are assigned once. The context's results are recorded, so it stops there.</summary>
+    public IEnumerable<IOperation> SourcesOf(IOperation value) =>
+        Walk(
+            value,
+            operation =>
+                operation switch
+                {
+                    ILocalReferenceOperation when InitializerOf(operation) is { } initializer => [initializer],
+                    IInvocationOperation call when call.Receiver()?.Type.IsA(Context) == true => [],
+                    _ => operation.ChildOperations.ToList(),
+                }
+        );
+
+    /// <summary>Whether the value is one that the agent got when it was constructed.</summary>
+    public bool IsInjected(IOperation value) =>
+        Walk(value, operation => InitializerOf(operation) is { } initializer ? [initializer.Unconverted()] : []).LastOrDefault() switch
+        {
+            IParameterReferenceOperation { Parameter: { ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } } given } =>
+                !reassigned.Contains(given),
+            IFieldReferenceOperation { Instance: IInstanceReferenceOperation or null, Field.IsReadOnly: true } => true,
+            IPropertyReferenceOperation { Instance: IInstanceReferenceOperation, Property.IsReadOnly: true } => true,
+            _ => false,
+        };
+
+    private IOperation? InitializerOf(IOperation operation) =>
+        operation is ILocalReferenceOperation { Local: var local }
+        && !reassigned.Contains(local)
+        && initializers.TryGetValue(local, out var value)
+            ? value
+            : null;
+
+    /// <summary>Visits each operation once. It does not recurse, because a long expression could overflow the compiler's stack.</summary>
+    private static IEnumerable<IOperation> Walk(IOperation first, Func<IOperation, IEnumerable<IOperation>> next)
+    {
+        var (seen, open) = (new HashSet<IOperation>(), new Queue<IOperation>([first]));
+        while (open.Count > 0)
+        {
+            var operation = open.Dequeue();
+            if (operation is not (IAnonymousFunctionOperation or ILocalFunctionOperation or INameOfOperation) && seen.Add(operation))
+            {
+                yield return operation;
+                foreach (var one in next(operation))
+                {
+                    open.Enqueue(one);
+                }
+            }
+        }
+    }
+
+    private static ISymbol? VariableOf(IOperation operation) =>
+        operation switch
+        {
+            ILocalReferenceOperation reference => reference.Local,
+            IParameterReferenceOperation reference => reference.Parameter,
+            _ => null,
+        };
+
+    private static bool IsWritten(IOperation variable) =>
+        variable.Parent switch
+        {
+            IAssignmentOperation assignment => assignment.Target == variable,
+            IArgumentOperation argument => argument.Parameter?.RefKind is RefKind.Ref or RefKind.Out,
+            ITupleOperation tuple => IsWritten(tuple),
+            _ => false,
+        };
+
+    private static bool IsOrOverrides(IMethodSymbol? method, ISymbol? other) =>
+        method is not null && (SymbolEqualityComparer.Default.Equals(method, other) || IsOrOverrides(method.OverriddenMethod, other));
+}

@@ -1,0 +1,40 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Coordination.Analyzers;
+
+/// <summary>Identifies types by name, because a program need not reference the assemblies that declare them.</summary>
+internal static class Symbols
+{
+    /// <summary>The namespace and name of a type, without its type arguments.</summary>
+    public static string FullName(this ITypeSymbol? type) => $"{type?.ContainingNamespace?.ToDisplayString()}.{type?.Name}";
+
+    /// <summary>Whether a type is the named one, derives from it or implements it.</summary>
+    public static bool IsA(this ITypeSymbol? type, string name) =>
+        type is not null && (type.FullName() == name || type.BaseType.IsA(name) || type.AllInterfaces.Any(one => one.FullName() == name));
+
+    /// <summary>The object that a method or an extension method is called on.</summary>
+    public static IOperation? Receiver(this IInvocationOperation call) =>
+        (
+            call.TargetMethod.IsExtensionMethod ? call.Arguments.FirstOrDefault(one => one.Parameter?.Ordinal == 0)?.Value : call.Instance
+        )?.Unconverted();
+
+    public static IOperation Unconverted(this IOperation value)
+    {
+        while (value is IConversionOperation { OperatorMethod: null } conversion)
+        {
+            value = conversion.Operand;
+        }
+
+        return value;
+    }
+
+    /// <summary>The operations that contain this one, innermost first.</summary>
+    public static IEnumerable<IOperation> Ancestors(this IOperation operation)
+    {
+        for (var parent = operation.Parent; parent is not null; parent = parent.Parent)
+        {
+            yield return parent;
+        }
+    }
+}

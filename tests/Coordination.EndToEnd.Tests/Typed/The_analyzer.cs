@@ -1,0 +1,140 @@
+using Coordination.Analyzers;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace Coordination.EndToEnd.Tests.Typed;
+
+public sealed class The_analyzer
+{
+    [Theory]
+    [InlineData("""await context.Read("r", new { at = DateTime.UtcNow }, _ => Task.FromResult(1));""", "context.Now()")]
+    [InlineData("""await context.Ask(model, [new(ChatRole.User, $"It is {DateTimeOffset.Now}.")]);""", "context.Now()")]
+    [InlineData("""await context.Model(model).GetResponseAsync($"{TimeProvider.System.GetUtcNow()}");""", "context.Now()")]
+    [InlineData("""await context.CallAsync("p", Agents.Payer, new("c", Random.Shared.Next()), ct);""", "context.NextRandom()")]
+    [InlineData("""plan.AddStep("p", Agents.Payer, new("c", new Random().Next()));""", "context.NextRandom()")]
+    [InlineData("""await runs.SubmitAsync(Agents.Payer, new($"{Guid.CreateVersion7()}", 1));""", "context.NewId()")]
+    [InlineData("""await ballots.OpenAsync(new() { Policy = "p", Question = $"{Guid.NewGuid()}", Options = [] });""", "context.NewId()")]
+    [InlineData(
+        """var id = Guid.NewGuid(); var text = $"{id}?"; context.AskPerson<int>("a", text); context.AskPerson<int>("b", text);""",
+        "context.NewId()"
+    )]
+    public Task Reports_an_unrecorded_value_in_a_journaled_call(string code, string remedy) => ShouldReportAsync(code, "COORD001", remedy);
+
+    [Theory]
+    [InlineData("""await model.GetResponseAsync("Hello");""", "context.Model(model).GetResponseAsync")]
+    [InlineData("""await this.kept.GetResponseAsync<int>("Hello");""", "context.Model(this.kept)")]
+    [InlineData("""var chat = model; chat.GetStreamingResponseAsync([]);""", "context.Model(chat).GetStreamingResponseAsync")]
+    public Task Reports_a_call_of_an_injected_model(string code, string remedy) => ShouldReportAsync(code, "COORD002", remedy);
+
+    [Theory]
+    [InlineData("""await http.PostAsync("/mail", null);""", "context.Effect")]
+    [InlineData("""await http.PutAsJsonAsync("/mail", input);""", "context.Effect")]
+    [InlineData("""using var request = new HttpRequestMessage(HttpMethod.Delete, "/"); await http.SendAsync(request);""", "context.Effect")]
+    [InlineData("""await db.SaveChangesAsync(ct);""", "context.Transaction")]
+    [InlineData("""await bus.Publish(input, ct);""", "context.Emit")]
+    public Task Reports_a_write_outside_an_effect(string code, string remedy) => ShouldReportAsync(code, "COORD003", remedy);
+
+    [Theory]
+    [InlineData("""services.AddAgent<User>(Agents.Ledger);""", "does not implement IAgent<Booking, Booking>")]
+    [InlineData("""services.AddAgent<Base>(Agents.Payer);""", "Register a concrete class")]
+    [InlineData("""services.AddAgent<Both>(Agents.Payer);""", "one class for each contract")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, new("c", 1, pay.Output.Id));""", "in the lambda of AddStep")]
+    [InlineData("""Func<string> later = () => pay.Output.Id;""", "run.Output(step)")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new("c", pay.Output.Cents * 100, "r"));""", "in an agent")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new("c", 1, $"{pay.Output.Id}"));""", "in an agent")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new("c", 1, pay.Output.Id.Trim()));""", "in an agent")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new("c", 1, "r") { Lines = new[] { pay.Output.Id } });""", "in an agent")]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new("c", 1, new Payout(pay.Output.Id, 1, 1).Claim));""", "in an agent")]
+    public Task Refuses_a_use_of_a_contract_that_always_throws(string code, string remedy) => ShouldReportAsync(code, "COORD004", remedy);
+
+    [Theory]
+    [InlineData(
+        """await context.Read("r", new { at = context.Now(), name = nameof(DateTime.Now) }, _ => Task.FromResult(DateTime.Now));"""
+    )]
+    [InlineData("""context.Publish($"{DateTime.UtcNow}"); context.AskPerson<int>("a", $"{new Random(1).Next()}");""")]
+    [InlineData("""var id = Guid.NewGuid(); (id, _) = (context.NewId(), 0); context.AskPerson<int>("a", $"{id}");""")]
+    [InlineData(
+        """var id = context.Kept("id", Guid.NewGuid()); await context.KeepAsync("id", id); context.AskPerson<int>("a", $"{id}");"""
+    )]
+    [InlineData(
+        """var chat = context.Model(model); await chat.GetResponseAsync("a"); await context.ToolLoop(kept).GetResponseAsync("b");"""
+    )]
+    [InlineData("""model = context.Model(model); await model.GetResponseAsync("Hello");""")]
+    [InlineData("""await context.Effect("e", EffectClass.Keyed, input, (_, token) => http.PostAsync("/mail", null, token));""")]
+    [InlineData(
+        """await context.Effect("e", EffectClass.Keyed, input, Save); Task Save(string key, CancellationToken t) => bus.Publish(input);"""
+    )]
+    [InlineData("""await http.GetAsync("/"); await http.SendAsync(new(HttpMethod.Get, "/"));""")]
+    [InlineData("""services.AddAgent<User>(Agents.Payer).AddAgent<object>("name").AddAgent<User>((AgentContract)unknown);""")]
+    [InlineData("""services.AddAgent<Echo<(int A, object? B)>>(new AgentContract<(int X, dynamic Y), (int, object)>("echo"));""")]
+    [InlineData(
+        """void Add<T>() where T : class => services.AddAgent<T>(Agents.Payer).AddAgent<User>(new AgentContract<T, Receipt>("a"));"""
+    )]
+    [InlineData(
+        """plan.AddStep("b", Agents.Ledger, () => new("c" + 1, pay.Output.Cents, pay.Output.Lines[0]) { Lines = pay.Output.Lines });"""
+    )]
+    [InlineData(
+        """var book = plan.AddStep("b", Agents.Ledger, new("c", 1, nameof(pay.Output))); plan.AddStep("c", Agents.Ledger, () => book.Output);"""
+    )]
+    [InlineData("""plan.AddStep("b", Agents.Ledger, () => new Booking("c", +pay.Output.Cents, true ? pay.Output.Id : ""));""")]
+    [InlineData("""System.Linq.Expressions.Expression<Func<int>> tree = () => pay.Output.Cents * 2;""")]
+    public async Task Accepts(string code) => (await DiagnosticsOfAsync(code)).ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("class A : Base { public override Task<Receipt> ExecuteAsync(Payout p, AgentContext c, CancellationToken t)", 1)]
+    [InlineData("class A : IVoter { Task<VoteAnswer> IVoter.VoteAsync(VoteQuestion q, AgentContext c, CancellationToken t)", 1)]
+    [InlineData(
+        "class A : Echo<int>, ICompensatingAgent<int, int> { public Task CompensateAsync(int i, int o, AgentContext c, CancellationToken t)",
+        1
+    )]
+    [InlineData("class A : Echo<int> { Task HelpAsync(AgentContext c)", 0)]
+    public async Task Examines_only_the_methods_that_a_worker_calls(string method, int reports) =>
+        (await DiagnosticsOfAsync("", method + """{ new HttpClient().DeleteAsync("/"); return null!; } }""")).Count.ShouldBe(reports);
+
+    private static async Task ShouldReportAsync(string code, string rule, string remedy)
+    {
+        var reported = (await DiagnosticsOfAsync(code)).ShouldHaveSingleItem();
+
+        reported.Id.ShouldBe(rule);
+        reported.Severity.ShouldBe(rule == "COORD004" ? DiagnosticSeverity.Error : DiagnosticSeverity.Info);
+        reported.GetMessage().ShouldContain(remedy);
+    }
+
+    /// <summary>The analyzer's diagnostics, and the compiler's errors.</summary>
+    private static async Task<List<Diagnostic>> DiagnosticsOfAsync(string statements, string types = "")
+    {
+        var program = CSharpSyntaxTree.ParseText(
+            $$"""
+            #nullable enable
+            using System;
+            using System.Net.Http;
+            using System.Net.Http.Json;
+            using System.Threading;
+            using System.Threading.Tasks;
+            using Coordination.Contracts;
+            using Coordination.EndToEnd.Tests.Typed;
+            using Coordination.Workers;
+            using Microsoft.Extensions.AI;
+            using Microsoft.Extensions.DependencyInjection;
+
+            class User(
+                IChatClient model, HttpClient http, Microsoft.EntityFrameworkCore.DbContext db, MassTransit.IBus bus, RunClient runs,
+                BallotClient ballots, IServiceCollection services, PlanBuilder plan, StepHandle<Receipt> pay, object unknown
+            ) : IAgent<Payout, Receipt>
+            {
+                private readonly IChatClient kept = model;
+
+                public async Task<Receipt> ExecuteAsync(Payout input, AgentContext context, CancellationToken ct) { {{statements}} return null!; }
+            }
+
+            abstract class Base : IAgent<Payout, Receipt> { public abstract Task<Receipt> ExecuteAsync(Payout p, AgentContext c, CancellationToken t); }
+            class Echo<T> : IAgent<T, T> { public Task<T> ExecuteAsync(T input, AgentContext c, CancellationToken t) => null!; }
+            class Both : Echo<int>, IAgent<Payout, Receipt> { public Task<Receipt> ExecuteAsync(Payout p, AgentContext c, CancellationToken t) => null!; }
+            {{types}}
+            """
+        );
+        var all = await The_compiler.Empty.AddSyntaxTrees(program).WithAnalyzers([new AgentAnalyzer()]).GetAllDiagnosticsAsync();
+        return [.. all.Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))];
+    }
+}

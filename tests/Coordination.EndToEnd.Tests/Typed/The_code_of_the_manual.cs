@@ -1,0 +1,100 @@
+using System.Xml.Linq;
+using Coordination.Analyzers;
+using Coordination.Testing;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Text;
+
+namespace Coordination.EndToEnd.Tests.Typed;
+
+/// <summary>
+/// The manual's fragments, analyzed where they stand in the tests, whose other code makes mistakes on purpose. A call into a package that this project does not
+/// reference is not analyzed. The samples and the manual's whole programs are built with the analyzer.
+/// </summary>
+public sealed class The_code_of_the_manual
+{
+    // No rule applies to a file that has none of these names.
+    private static readonly string[] Examined = ["AgentContext", "AddAgent", "AddStep"];
+
+    private static readonly string[] Usings =
+    [
+        "System",
+        "System.Collections.Generic",
+        "System.IO",
+        "System.Linq",
+        "System.Net.Http",
+        "System.Threading",
+        "System.Threading.Tasks",
+        "Shouldly",
+        "Xunit",
+    ];
+
+    [Fact]
+    public async Task Breaks_no_rule_of_the_analyzer()
+    {
+        var fragments = ManualBlock
+            .All.Where(block => block is { Mark: "csharp", IsProgram: false, IsGlobalUsings: false })
+            .SelectMany(block => block.Text.Split("\n\n"))
+            .Select(Bare)
+            .ToList();
+        var (analyzed, reported) = (0, new List<Diagnostic>());
+
+        foreach (var project in Directory.GetDirectories(Path.Combine(ManualBlock.Root, "tests")))
+        {
+            var files = Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories).ToDictionary(file => file, File.ReadAllText);
+            var places = files
+                .Where(file => Examined.Any(name => file.Value.Contains(name, StringComparison.Ordinal)))
+                .SelectMany(file => Find(fragments, file.Value).Select(span => (File: file.Key, Span: span)))
+                .ToLookup(place => place.File, place => place.Span);
+            if (places.Count == 0)
+                continue;
+
+            var analysis = Compile(project, files).WithAnalyzers([new AgentAnalyzer()]);
+            foreach (var spans in places)
+            {
+                var model = analysis.Compilation.GetSemanticModel(
+                    analysis.Compilation.SyntaxTrees.Single(tree => tree.FilePath == spans.Key)
+                );
+                var all = TextSpan.FromBounds(spans.Min(span => span.Start), spans.Max(span => span.End));
+                var found = await analysis.GetAnalyzerSemanticDiagnosticsAsync(model, all, CancellationToken.None);
+                reported.AddRange(found.Where(one => spans.Any(one.Location.SourceSpan.OverlapsWith)));
+                analyzed += spans.Count();
+            }
+        }
+
+        reported.ShouldBeEmpty();
+        analyzed.ShouldBeGreaterThan(fragments.Count / 2);
+    }
+
+    private static CSharpCompilation Compile(string project, Dictionary<string, string> files)
+    {
+        var name = Path.GetFileName(project);
+        var usings = XDocument
+            .Load(Path.Combine(project, $"{name}.csproj"))
+            .Descendants("Using")
+            .Select(one => one.Attribute("Include")!.Value);
+        return The_compiler
+            .Empty.WithAssemblyName(name)
+            .RemoveReferences(The_compiler.Empty.References.Where(one => Path.GetFileNameWithoutExtension(one.Display) == name))
+            .AddSyntaxTrees(files.AsParallel().Select(file => CSharpSyntaxTree.ParseText(file.Value, path: file.Key)))
+            .AddSyntaxTrees(CSharpSyntaxTree.ParseText(string.Concat(Usings.Concat(usings).Select(one => $"global using {one};"))));
+    }
+
+    private static IEnumerable<TextSpan> Find(List<string> fragments, string source)
+    {
+        var bare = Bare(source);
+        int[]? offsets = null;
+        foreach (var fragment in fragments)
+        {
+            if (bare.IndexOf(fragment, StringComparison.Ordinal) is >= 0 and var start)
+            {
+                offsets ??= [.. Enumerable.Range(0, source.Length).Where(offset => source[offset] is not (' ' or '\n' or ','))];
+                yield return TextSpan.FromBounds(offsets[start], offsets[start + fragment.Length - 1] + 1);
+            }
+        }
+    }
+
+    /// <summary>Code without what a formatter changes.</summary>
+    private static string Bare(string code) => string.Concat(code.Split(' ', '\n', ','));
+}
