@@ -100,6 +100,15 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         {
             Environment = With(TestSize.Variable, "30000"),
         },
+        new(
+            "properties",
+            "200 waiting runs for each of five deployments",
+            "Coordination.TestHost.Tests",
+            ["-class", "*.When_a_build_is_checked"]
+        )
+        {
+            Environment = With(TestSize.Variable, "30000"),
+        },
         new("properties", "300 random conversations", "Coordination.Models.Tests", ["-class", "*.Any_conversation"])
         {
             Environment = With("COORDINATION_CONVERSATIONS", "15"),

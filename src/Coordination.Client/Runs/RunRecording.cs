@@ -20,6 +20,15 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     public string? Input { get; init; }
     public string? Output { get; init; }
 
+    /// <summary>The contract that the step's worker needs; null for any, and in exports of release 0.3.</summary>
+    public string? Contract { get; init; }
+
+    /// <summary>Whether several agents execute the step in a ballot.</summary>
+    public bool IsAgreed { get; init; }
+
+    /// <summary>Null unless the run may still compensate the step.</summary>
+    public CompensationRecording? Compensation { get; init; }
+
     /// <summary>The reason code and the message of a step that did not complete.</summary>
     public string? Failure { get; init; }
 
@@ -35,6 +44,9 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     public IReadOnlyList<ChildRecording> Children { get; init; } = [];
     public IReadOnlyList<JournalRecording> Journal { get; init; } = [];
 }
+
+/// <summary>The compensation of a step. Without an input of its own, it gets the step's.</summary>
+internal sealed record CompensationRecording(string AgentType, string? Contract = null, string? Input = null);
 
 /// <summary>A question of the step, with its answer if it has one.</summary>
 internal sealed record QuestionRecording(string Id, string? Answer = null);
@@ -62,6 +74,8 @@ internal sealed record JournalRecording(string Kind, int Attempt, long Epoch, Da
     public string? Code { get; init; }
     public string? Detail { get; init; }
     public long? DurationMs { get; init; }
+    public string? Definition { get; init; }
+    public long? CostMicroUsd { get; init; }
 
     public static JournalRecording Of(JournalRecord record) =>
         new(record.Kind, record.Attempt, record.Epoch, record.At)
@@ -76,6 +90,8 @@ internal sealed record JournalRecording(string Kind, int Attempt, long Epoch, Da
             Code = record.Code,
             Detail = record.Detail,
             DurationMs = record.DurationMs,
+            Definition = record.Definition,
+            CostMicroUsd = record.CostMicroUsd,
         };
 
     public JournalRecord ToRecord(Guid runId, string stepId, string definition) =>

@@ -6,20 +6,28 @@ using Coordination.Monitor;
 
 namespace Coordination.Host.Runs;
 
-/// <summary><c>runs export</c>: writes the file from which a unit test replays a run's steps.</summary>
+/// <summary><c>runs export</c>: writes the file from which a unit test replays a run's steps, or the folder for a deployment check.</summary>
 internal static class ExportCommand
 {
-    private static readonly JsonSerializerOptions Indented = new(RecordingFile.Json) { WriteIndented = true };
-
     public static Command Build(Terminal terminal)
     {
         var id = RunsCommand.RunId();
+        id.Arity = ArgumentArity.ZeroOrOne;
         var to = new Option<string?>("--to")
         {
-            Description = "The file to write, or - for standard output. Default: replay-RUN.json.",
+            Description = "The file to write, or - for standard output. Default: replay-RUN.json. With --unfinished, a folder.",
             HelpName = "FILE",
         };
         var step = new Option<string?>("--step") { Description = "Export only this step.", HelpName = "STEP" };
+        var unfinished = new Option<bool>("--unfinished")
+        {
+            Description = "Export every run that has not ended, with its child runs, for a deployment check.",
+        };
+        var agent = new Option<string?>("--agent")
+        {
+            Description = "With --unfinished, export only the runs of this agent type, with their child runs.",
+            HelpName = "TYPE",
+        };
         var command = new Command(
             "export",
             "Write a run's inputs, model answers and tool results to a file, to replay its steps in a unit test."
@@ -28,19 +36,40 @@ internal static class ExportCommand
             id,
             to,
             step,
-        }.WithExamples("coordination runs export 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --to incidents/ticket-4711.json");
+            unfinished,
+            agent,
+        }.WithExamples(
+            "coordination runs export 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --to incidents/ticket-4711.json",
+            "coordination runs export --unfinished --agent claim --to in-flight"
+        );
+        command.Validators.Add(result =>
+        {
+            var hasRun = result.GetResult(id) is { Tokens.Count: > 0 };
+            var isAll = result.GetResult(unfinished) is { Implicit: false };
+            if (hasRun == isAll)
+                result.AddError("Give either a RUN or --unfinished.");
+            else if (isAll && (result.GetResult(step) is not null || result.GetResult(to) is not { Tokens: [{ Value: not "-" }] }))
+                result.AddError("--unfinished needs --to FOLDER, and takes no --step.");
+            else if (!isAll && result.GetResult(agent) is not null)
+                result.AddError("--agent needs --unfinished.");
+        });
         Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var runId = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                if (invocation.Arguments.GetValue(id) is not { } reference)
+                {
+                    var (folder, type) = (invocation.Arguments.GetValue(to)!, invocation.Arguments.GetValue(agent));
+                    return await ExportUnfinishedAsync(invocation, office, folder, type, cancellationToken);
+                }
+                var runId = await RunReference.FindAsync(office, reference, cancellationToken);
                 var run = await ExportAsync(office, runId, invocation.Arguments.GetValue(step), cancellationToken);
                 var file = invocation.Arguments.GetValue(to) ?? $"replay-{run.RunId}.json";
                 if (file == "-")
                 {
-                    await terminal.Out.WriteLineAsync(JsonSerializer.Serialize(RecordingFile.Of(run), Indented));
+                    await terminal.Out.WriteLineAsync(JsonSerializer.Serialize(RecordingFile.Of(run), RecordingFolder.Indented));
                     return ExitCode.Ok;
                 }
                 await WriteAsync(file, RecordingFile.Of(run), cancellationToken);
@@ -81,19 +110,58 @@ internal static class ExportCommand
         }
     }
 
+    private static async Task<int> ExportUnfinishedAsync(
+        Invocation invocation,
+        Office office,
+        string folder,
+        string? agentType,
+        CancellationToken cancellationToken
+    )
+    {
+        RecordingFolder manifest;
+        try
+        {
+            manifest = await office.Exporter.ExportUnfinishedAsync(
+                folder,
+                agentType,
+                Viewer.AtCommandLine(Environment.UserName),
+                cancellationToken
+            );
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new CommandFailure(
+                ExitCode.Failed,
+                $"Cannot write to '{folder}': {error.Message} Name another folder with --to.",
+                inner: error
+            );
+        }
+        invocation.Output.Show(
+            new
+            {
+                folder,
+                manifest.Runs,
+                manifest.Skipped,
+            },
+            _ =>
+            {
+                invocation.Output.Line(
+                    $"Wrote {manifest.Runs.Count} run(s) to {folder}. The files contain inputs, outputs and model answers."
+                );
+                foreach (var run in manifest.Skipped)
+                    invocation.Output.Line($"Run {run.RunId} was not exported: {run.Cause}");
+            }
+        );
+        return ExitCode.Ok;
+    }
+
     private static async Task WriteAsync(string file, RecordingFile export, CancellationToken cancellationToken)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
             if (Directory.Exists(file))
                 throw new IOException("It is a folder.");
-            if (Path.GetDirectoryName(file) is { Length: > 0 } folder)
-                Directory.CreateDirectory(folder);
-            await using var stream = new FileStream(file, options);
-            await JsonSerializer.SerializeAsync(stream, export, Indented, cancellationToken);
+            await RecordingFolder.WriteAsync(file, export, cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

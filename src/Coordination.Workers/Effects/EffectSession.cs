@@ -32,7 +32,7 @@ internal sealed partial class EffectSession
         ledger = new EffectLedger(settings, journal, Failures);
         ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]))
         {
-            IsOffline = settings.Offline is not null,
+            IsOffline = settings.Offline is not null || settings.InPlaceOfCall is not null,
         };
         results = new CallResults(settings, journal);
         calls = new EffectCalls(settings, journal, ledger, ModelKeys, Failures, Suspension, results);
@@ -248,6 +248,8 @@ internal sealed partial class EffectSession
                 case EffectMove.Park:
                     await doubts.ParkAsync<T>(intent, known!);
                     break;
+                case EffectMove.Probe when settings.InPlaceOfCall is { } instead:
+                    throw instead(intent);
                 case EffectMove.Probe:
                     await doubts.ProbeAsync(intent, known!, probe!, cancellationToken);
                     break;
@@ -256,6 +258,11 @@ internal sealed partial class EffectSession
                     if (known is null)
                     {
                         await replay.AdmitAsync(intent, cancellationToken);
+                    }
+
+                    if (settings.InPlaceOfCall is { } refuse)
+                    {
+                        throw refuse(intent);
                     }
 
                     if (await calls.MakeAsync(intent, call, notes, cancellationToken) is { } made)

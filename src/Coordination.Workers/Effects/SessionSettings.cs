@@ -67,6 +67,9 @@ internal sealed record SessionSettings
     /// <summary>Set while a test replays an exported step.</summary>
     public IOfflineReplay? Offline { get; init; }
 
+    /// <summary>Set while a check predicts what a worker does with an exported step. It returns what to throw in place of a call or a probe.</summary>
+    public Func<EffectIntent, Exception>? InPlaceOfCall { get; init; }
+
     /// <summary>Null in a test, where no backend limits calls.</summary>
     public BackendAccess? Backends { get; init; }
 

@@ -29,6 +29,10 @@ internal abstract class AgentAdapter
         CancellationToken cancellationToken
     );
 
+    /// <summary>Reads a step's input, and the output of a step to compensate, without calling the agent.</summary>
+    /// <exception cref="PermanentFailure">A value does not fit its type.</exception>
+    public virtual void Read(JsonElement input, bool validatesNested, JsonElement? output = null) { }
+
     public static bool IsAgent(Type type) => ShapesOf(type).Count > 0;
 
     /// <summary>The adapter for a class that implements <see cref="IAgent{TInput,TOutput}"/> exactly once.</summary>
@@ -132,14 +136,25 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         }
 
         var typedInput = ReadInput(input, ReadRules.Strict);
-        // The agent itself may have returned null.
-        var typedOutput =
-            output.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined && default(TOutput) is null ? default!
-            : AgentValue.TryRead<TOutput>(output, "output", ReadRules.Tolerant, out var value, out var problem) ? value!
-            : throw problem!;
+        var typedOutput = ReadOutput(output);
         var agent = (ICompensatingAgent<TInput, TOutput>)Resolve(services);
         await agent.CompensateAsync(typedInput, typedOutput, context, cancellationToken);
     }
+
+    public override void Read(JsonElement input, bool validatesNested, JsonElement? output = null)
+    {
+        ReadInput(input, validatesNested ? ReadRules.WholeGraph : ReadRules.Strict);
+        if (output is { } json)
+        {
+            ReadOutput(json);
+        }
+    }
+
+    // The agent itself may have returned null.
+    private static TOutput ReadOutput(JsonElement json) =>
+        json.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined && default(TOutput) is null ? default!
+        : AgentValue.TryRead<TOutput>(json, "output", ReadRules.Tolerant, out var value, out var problem) ? value!
+        : throw problem!;
 
     /// <summary>A caller with a newer type writes its unset members as null, which this agent need not know.</summary>
     private static TInput ReadInput(JsonElement json, ReadRules rules) =>

@@ -62,7 +62,7 @@ internal sealed class RecordedCourse(StepRecording step, IReadOnlyList<JournalRe
                 var unused = known is null ? Unused() : calls.FindAll(call => call.State.Key == intent.Key);
                 var difference = Divergence.OfCall(intent, unused, prompts, Ending);
                 throw Raise(
-                    intent.Tool.Class == EffectClass.Pure && step is { Failure: null, Status: not "completed" }
+                    intent.Tool.Class == EffectClass.Pure && step is { Failure: null, Output: null }
                         ? difference with
                         {
                             Hint = $"{difference.Hint} {UnrecordedRead}".TrimStart(),

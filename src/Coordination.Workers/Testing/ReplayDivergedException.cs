@@ -8,7 +8,10 @@ public sealed class ReplayDivergedException : Exception
             $"Step '{stepId}' left its recorded course: {difference.Summary}"
                 + $"\n  recorded: {difference.Recorded}\n  today:    {difference.Actual}"
                 + (difference.Hint is null ? "" : $"\n{difference.Hint}")
-        ) => (Call, Path, Recorded, Actual) = (difference.Call, difference.Path, difference.Recorded, difference.Actual);
+        ) =>
+        (Call, Path, Recorded, Actual, Difference) = (difference.Call, difference.Path, difference.Recorded, difference.Actual, difference);
+
+    internal Divergence Difference { get; }
 
     /// <summary>What differs: a tool such as <c>refund@1</c>, <c>model@1</c> for a model, or the name of a child run or a question.</summary>
     public string Call { get; }

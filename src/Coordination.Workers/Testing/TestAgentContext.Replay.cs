@@ -157,7 +157,7 @@ public sealed partial class TestAgentContext
     }
 
     /// <summary>Starts at the time of the recording, so that recorded sleeps lie ahead and new times fit the recorded ones.</summary>
-    private sealed class ClockFrom(DateTimeOffset start) : TimeProvider
+    internal sealed class ClockFrom(DateTimeOffset start) : TimeProvider
     {
         private readonly TimeSpan behind = System.GetUtcNow() - start;
 

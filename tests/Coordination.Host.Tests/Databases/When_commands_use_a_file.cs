@@ -64,6 +64,11 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
     {
         var run = await application.WaitingAsync("mailer");
 
+        var folder = Directory.CreateTempSubdirectory("export-");
+        await application.DoAsync($"runs export --unfinished --agent mailer --to {folder.FullName}");
+        File.Exists(Path.Combine(folder.FullName, $"replay-{run}.json")).ShouldBeTrue();
+        folder.Delete(recursive: true);
+
         await application.DoAsProcessAsync($"runs cancel {run}");
         (await application.EndAsync(run)).Status.ShouldBe("cancelled");
         await application.DoAsProcessAsync($"effects resolve {run} {await application.EffectKeyAsync(run)} did-not-happen");

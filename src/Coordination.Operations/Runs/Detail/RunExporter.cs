@@ -38,6 +38,72 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         };
     }
 
+    /// <summary>Writes a file for each of the <see cref="UnfinishedAsync"/> runs, and then the manifest.</summary>
+    public async Task<RecordingFolder> ExportUnfinishedAsync(
+        string folder,
+        string? agentType,
+        Viewer viewer,
+        CancellationToken cancellationToken
+    )
+    {
+        // An interrupted export must not pass for the earlier one.
+        File.Delete(RecordingFolder.ManifestIn(Directory.CreateDirectory(folder).FullName));
+        var (written, skipped) = (new List<Guid>(), new List<SkippedRun>());
+        foreach (var runId in await UnfinishedAsync(agentType, cancellationToken))
+        {
+            try
+            {
+                var run = await ExportAsync(runId, stepId: null, viewer, cancellationToken);
+                await RecordingFolder.WriteAsync(RecordingFolder.FileOf(folder, runId), RecordingFile.Of(run), cancellationToken);
+                written.Add(runId);
+            }
+            catch (Refusal refusal)
+            {
+                skipped.Add(new SkippedRun(runId, refusal.Detail ?? refusal.Title));
+            }
+        }
+        var manifest = new RecordingFolder(RecordingFolder.FormatName, written, skipped);
+        await RecordingFolder.WriteAsync(RecordingFolder.ManifestIn(folder), manifest, cancellationToken);
+        return manifest;
+    }
+
+    /// <summary>Lists the runs that have not ended, and their child runs, which a failure of the parent would compensate even after their end.</summary>
+    /// <param name="agentType">Keeps only the runs whose plan names this agent type, and their child runs.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    private async Task<IReadOnlyList<Guid>> UnfinishedAsync(string? agentType, CancellationToken cancellationToken)
+    {
+        var unfinished = await reads.QueryAsync(
+            $"SELECT run_id FROM coordination.run WHERE status IN ('Running', 'Cancelling', 'Compensating')",
+            row => row.Id("run_id"),
+            cancellationToken
+        );
+        var (kept, seen) = (new HashSet<Guid>(), new HashSet<Guid>());
+        var open = new Stack<(Guid Id, bool IsKept)>(unfinished.Select(id => (id, agentType is null)));
+        while (open.TryPop(out var run))
+        {
+            if (kept.Contains(run.Id) || (!seen.Add(run.Id) && !run.IsKept))
+                continue;
+            var isKept =
+                run.IsKept
+                || (await StateAsync(run.Id, cancellationToken)).Plan.Steps.Any(step =>
+                    step.AgentType == agentType || step.Compensation?.AgentType == agentType || step.Electorate?.Contains(agentType) is true
+                );
+            if (isKept)
+                kept.Add(run.Id);
+            var children = await reads.QueryAsync(
+                $"""
+                SELECT c.run_id FROM coordination.coord_v1_children c JOIN coordination.run r ON r.run_id = c.run_id
+                WHERE c.parent_run_id = {run.Id} AND c.call IS NOT NULL
+                """,
+                row => row.Id("run_id"),
+                cancellationToken
+            );
+            foreach (var child in children)
+                open.Push((child, isKept));
+        }
+        return [.. kept.Order()];
+    }
+
     private async Task<Guid?> RootAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.QueryAsync(
             $"SELECT root_run_id FROM coordination.coord_v1_children WHERE run_id = {runId}",
@@ -68,25 +134,37 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         var own = file.History.Where(entry => entry.StepId == step.Id).ToList();
         var completed = own.Find(entry => entry.Event == HistoryEvents.StepCompleted);
         var forward = own.FindAll(entry => completed is null || entry.Seq <= completed.Seq);
+        var plan = run.Plan.Steps.First(one => one.Id == step.Id);
+        var contract = step.Contract ?? plan.Contract;
         var recording = new StepRecording(step.Id, step.AgentType, RunJson.NameOf(step.Status))
         {
+            Contract = contract,
+            IsAgreed = plan.Agreement is not null,
             Attempt = forward.FindLast(entry => entry.Event == HistoryEvents.StepDispatched)?.Attempt ?? 0,
             Failure = step.Output is null && step.Reason is not null ? $"{step.Reason}: {step.Detail}".TrimEnd(' ', ':') : null,
             Forgotten = completed?.Detail.GetValueOrDefault("forgotten"),
             Decision = step.Decision is { } decision ? new DecisionToken(decision.BallotId, decision.Option) : null,
             IsLocked = run.Plan.Locks is { Count: > 0 } || forward.Exists(entry => entry.Event == HistoryEvents.LockGranted),
         };
-        if (own.Exists(entry => entry.Event == HistoryEvents.StepReused))
-            return recording with { Unavailable = "this run reused its output; export the run that executed it" };
         var outputs = run.Steps.Where(one => one.Output is not null).ToDictionary(one => one.Id, one => one.Output!.Value);
-        if (recording.Attempt == 0 || StepInput.Resolve(run.Plan.Steps.First(one => one.Id == step.Id), outputs).Input is not { } input)
-            return recording with { Unavailable = $"no agent executed it in this run (its status is {recording.Status})" };
         try
         {
+            if (plan.Compensation is { } undo && !run.PivotPassed)
+            {
+                var sameContract = undo.AgentType == step.AgentType ? contract : null;
+                recording = recording with { Compensation = new(undo.AgentType, sameContract, await ValueAsync(undo.Input, "input")) };
+            }
+            recording = recording with
+            {
+                Input = await ValueAsync(StepInput.Resolve(plan, outputs).Input, "input"),
+                Output = await ValueAsync(step.Output, "output"),
+            };
+            if (own.Exists(entry => entry.Event == HistoryEvents.StepReused))
+                return recording with { Unavailable = "this run reused its output; export the run that executed it" };
+            if (recording.Attempt == 0 || recording.Input is null)
+                return recording with { Unavailable = $"no agent executed it in this run (its status is {recording.Status})" };
             return recording with
             {
-                Input = size.Add(await WholeAsync(run.RunId, input, "input", cancellationToken)),
-                Output = step.Output is { } output ? size.Add(await WholeAsync(run.RunId, output, "output", cancellationToken)) : null,
                 Questions = QuestionsOf(step, forward),
                 Records = await RecordsAsync(file.Run.Tenant, forward, cancellationToken),
                 Children = await ChildrenAsync(run.RunId, step.Id, completed?.At, size, cancellationToken),
@@ -97,6 +175,9 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         {
             return recording with { Unavailable = $"a stored value is gone ({lost.Message.TrimEnd('.')})" };
         }
+
+        async Task<string?> ValueAsync(JsonElement? value, string name) =>
+            value is { } json ? size.Add(await WholeAsync(run.RunId, json, name, cancellationToken)) : null;
     }
 
     private static List<QuestionRecording> QuestionsOf(StepState step, List<RunEvent> history) =>

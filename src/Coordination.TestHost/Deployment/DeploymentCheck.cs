@@ -1,0 +1,47 @@
+namespace Coordination.TestHost;
+
+/// <summary>Tells what a new build would do with the runs that have not ended, before it is deployed.</summary>
+public static class DeploymentCheck
+{
+    /// <summary>A replay that differs mostly waits, as a worker does, so many run at once.</summary>
+    private const int ParallelRuns = 32;
+
+    private static readonly string[] Limits =
+    [
+        "Agents' code ran. Models and the factory's HTTP clients refused, but any other call outside the context was really made.",
+        "The code inside effects, votes in open ballots, and runs that were not accepted yet were not checked.",
+    ];
+
+    /// <summary>
+    /// Replays the exported steps with the build's agents, and reads the inputs of pending steps and possible compensations. It starts no host and makes no
+    /// journaled call. Models and the factory's HTTP clients refuse, but <b>any other call outside the context is really made</b>.
+    /// </summary>
+    /// <param name="folder">What <c>coordination runs export --unfinished</c> has written.</param>
+    /// <param name="configure">Registers the agents and their dependencies, as the worker does.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    /// <exception cref="InvalidDataException">The export is missing, empty or damaged.</exception>
+    public static async Task<DeploymentReport> RunAsync(
+        string folder,
+        Action<IServiceCollection> configure,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(folder);
+        ArgumentNullException.ThrowIfNull(configure);
+        var manifest = ExportFolder.ReadManifest(folder);
+        var (services, clients) = (new ServiceCollection(), new RefusingClients());
+        configure(services.AddLogging());
+        clients.Replace(services);
+        await using var provider = services.BuildServiceProvider();
+        var predictor = new StepPredictor(provider);
+        var steps = new List<CheckedStep>[manifest.Runs.Count];
+        await Parallel.ForAsync(
+            0,
+            steps.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = ParallelRuns, CancellationToken = cancellationToken },
+            async (i, token) => steps[i] = await new RunCheck(predictor, ExportFolder.ReadRun(folder, manifest.Runs[i])).StepsAsync(token)
+        );
+        var skipped = manifest.Skipped.Select(run => new CheckedStep(run.RunId, "", "", new(StepOutcome.NotChecked, run.Cause)));
+        return new DeploymentReport([.. steps.SelectMany(ofRun => ofRun), .. skipped], [.. clients.Warnings, .. Limits]);
+    }
+}

@@ -1,0 +1,226 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Coordination.TestHost;
+
+/// <summary>
+/// One execution of an exported step with a worker's own scheduler, so that it is held or goes on by the worker's rules. The journal is in memory, and
+/// whatever would leave the process suspends the step instead.
+/// </summary>
+internal sealed class DryRun : AgentContext, IStepCommands
+{
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+
+    private readonly AgentRegistration agent;
+    private readonly StepRecording step;
+    private readonly MemoryJournal journal;
+    private readonly SessionSettings settings;
+    private EffectSession session = null!;
+    private IServiceProvider? services;
+
+    /// <param name="agent">The version that executes the step.</param>
+    /// <param name="run">The step's run.</param>
+    /// <param name="step">The step.</param>
+    /// <param name="explains">Lets a differing call pass the hold, so that <see cref="Course"/> can compare its arguments.</param>
+    [SetsRequiredMembers]
+    public DryRun(AgentRegistration agent, RunRecording run, StepRecording step, bool explains)
+    {
+        (this.agent, this.step) = (agent, step);
+        Records = [.. step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? agent.Definition))];
+        // The clock stands where the step stopped, so its waits are still open.
+        journal = new MemoryJournal(Records is [.., var last] ? new TestAgentContext.ClockFrom(last.At) : TimeProvider.System, Records);
+        Course = explains ? new RecordedCourse(step, Records, () => session) : null;
+        RunId = run.RunId;
+        RootRunId = run.RootRunId ?? run.RunId;
+        StepId = step.Id;
+        Attempt = step.Attempt;
+        AgentType = step.AgentType;
+        Tenant = run.Tenant;
+        Logger = NullLogger.Instance;
+        Deadline = journal.Now + TimeSpan.FromMinutes(15);
+        Decision = step.Decision;
+        FencingToken = step.IsLocked ? 1 : null;
+        ValidatesNestedInput = agent.Options.ValidateNestedInput;
+        Answers = step
+            .Questions.Where(one => one.Answer is not null)
+            .DistinctBy(one => one.Id)
+            .ToDictionary(one => one.Id, one => JsonElement.Parse(one.Answer!), StringComparer.Ordinal);
+        foreach (var record in step.Records)
+        {
+            var value = record.Value is null ? (JsonElement?)null : RecordTable.Parse(record.Value);
+            SharedRecords.Declare(record.Name, new RecordValue { Version = record.Version, Value = value });
+        }
+
+        settings = new SessionSettings
+        {
+            Command = new ExecuteCommand
+            {
+                RunId = run.RunId,
+                StepId = step.Id,
+                Attempt = step.Attempt,
+                AgentType = step.AgentType,
+                Input = JsonElement.Parse(step.Input!),
+                TimeoutMs = 0,
+            },
+            AgentType = step.AgentType,
+            Tenant = run.Tenant,
+            Definition = agent.Definition,
+            ContinuesFrom = [.. agent.Options.ContinuesFrom],
+            StrictReplay = agent.Options.StrictReplay,
+            Offline = Course,
+            InPlaceOfCall = intent => Unmade(intent.Key),
+            Replay = () => explains ? new ReplaySettings { Patience = TimeSpan.FromMilliseconds(200) } : new ReplaySettings(),
+            Epoch = Records.Select(record => record.Epoch).DefaultIfEmpty().Max() + 1,
+            Worker = "check",
+            Answers = Answers,
+            Budgets = new UnlimitedRetries(),
+            Times = new CallTimes(),
+            Metrics = Metrics,
+            Time = TimeProvider.System,
+            Jitter = () => 0,
+            Logger = Logger,
+        };
+    }
+
+    private static WorkerMetrics Metrics { get; } = new();
+
+    public IReadOnlyList<JournalRecord> Records { get; }
+    public RecordedCourse? Course { get; }
+    public OutsideCalls Outside { get; } = new();
+
+    /// <summary>The agent's output; null unless it has returned.</summary>
+    public JsonElement? Output { get; private set; }
+
+    /// <summary>The signal that has suspended the step, or else what the agent has thrown.</summary>
+    public Exception? Error { get; private set; }
+
+    /// <summary>Why the execution says nothing about the step; null if it does.</summary>
+    public string? Obstacle { get; private set; }
+
+    internal override EffectSession? SessionIfAny => session;
+
+    private protected override IServiceProvider? ServicesIfAny => services;
+
+    public override Task ReportProgressAsync(int? percent, string? note, CancellationToken cancellationToken = default) =>
+        Task.CompletedTask;
+
+    /// <summary>Executes the agent in a new scope of the services.</summary>
+    public async Task ExecuteAsync(IServiceProvider provider, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        session = new EffectSession(settings with { Stop = stop.Token }, journal);
+        await session.ResumeAsync(cancellationToken);
+        if (session.Legacy is not null)
+        {
+            Obstacle = "Release 0.3 or older began the step, so it has no history. Replay it with TestAgentContext.FromExport.";
+            return;
+        }
+
+        UseHistory(session);
+        await using var scope = provider.CreateAsyncScope();
+        services = scope.ServiceProvider;
+        // On its own thread, because a loop that retries every exception may never yield.
+        var execution = Task.Run(() => InvokeAsync(stop.Token), CancellationToken.None);
+        var limit = Task.Delay(Limit, TimeProvider.System, stop.Token);
+        if (await Task.WhenAny(execution, session.Suspension.Ignored, limit) == limit)
+        {
+            Obstacle = $"Its replay did not end within {Limit.TotalSeconds} seconds.";
+        }
+
+        Error = session.Suspension.Signal ?? Error;
+        var ending = (Output, Error);
+        await stop.CancelAsync();
+        cancellationToken.ThrowIfCancellationRequested();
+        await session.FlushAsync();
+        (Output, Error) = ending;
+    }
+
+    /// <summary>Returns the differences that the worker would log and go on with, except those that it has logged before.</summary>
+    public async Task<List<string>> DivergencesAsync() =>
+        [.. Divergences(await journal.LoadAsync(CancellationToken.None)).Except(Divergences(Records), StringComparer.Ordinal)];
+
+    Guid IStepCommands.NewId() => NewId();
+
+    Task<T> IStepCommands.OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken) =>
+        ((IStepCommands)session).OnceAsync(
+            name,
+            arguments,
+            _ => session.SuspendableAsync<T>(() => throw Unmade(key: null)),
+            cancellationToken
+        );
+
+    private protected override void Append(string text, string name) { }
+
+    private protected override Task<BudgetLeft> ReadBudgetAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(new BudgetLeft(null, null));
+
+    private protected override async Task<RunInfo> StartAsync(string name, RunPlan plan, CancellationToken cancellationToken)
+    {
+        Suspension.ThrowIfRaised();
+        Course?.Starting(name, plan);
+        var end = step.Children.FirstOrDefault(child => child.Name == name)?.End is { } json
+            ? JsonSerializer.Deserialize<RunInfo>(json, RecordingFile.Json)
+            : null;
+        if (session.Scheduler.Current.Call?.Recorded is { } seen && (end is null || (!seen.Threw && end.Status != "completed")))
+        {
+            Obstacle = $"The export lacks the result that the step got from its child run '{name}'.";
+        }
+
+        if (end is null)
+        {
+            await Suspension.IdleAsync(new Wait.ChildRuns([name]), TimeSpan.Zero, cancellationToken);
+            throw Suspension.Raise(SuspendSignal.ForChildRun(name));
+        }
+
+        return end.Status == "completed" ? end : throw new RunFailure(name, end);
+    }
+
+    private static IEnumerable<string> Divergences(IEnumerable<JournalRecord> records) =>
+        records
+            .Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.DivergenceTool })
+            .Select(record => record.Detail ?? "");
+
+    private async Task InvokeAsync(CancellationToken stop)
+    {
+        Outside.Watch();
+        var cause = new Envelope
+        {
+            MessageId = RunId,
+            TransactionId = RunId,
+            Tenant = Tenant,
+            SentAt = journal.Now,
+            Sender = new Sender
+            {
+                Type = AgentType,
+                Instance = settings.Worker,
+                Build = settings.Worker,
+            },
+        };
+        CurrentStep.Value = new StepCaller(RunId, StepId, AgentType, cause) { MessageId = session.MessageId, History = this };
+        try
+        {
+            Output = await RunAsync(() => agent.Adapter.ExecuteAsync(services!, ((ExecuteCommand)settings.Command).Input, this, stop));
+            Error = session.Failures.Concealed;
+        }
+        catch (Exception error)
+        {
+            Error ??= session.BackoffAfter(error, agent.Options) is { } backoff ? new SuspendSignal(backoff) : error;
+        }
+    }
+
+    private SuspendSignal Unmade(string? key)
+    {
+        lock (session.Scheduler.Gate)
+        {
+            if (key is not null && step.Output is null && session.Scheduler.History.InScope(key).Count > 0)
+            {
+                Obstacle = $"It stopped inside a call of {session.Find(key)?.Tool}, and the check executes no call.";
+            }
+        }
+
+        return new SuspendSignal(new Wait.Backoff(journal.Now, "A check makes no call."));
+    }
+}

@@ -1,0 +1,158 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Coordination.Sagas.Runs;
+
+namespace Coordination.TestHost;
+
+/// <summary>Replays an exported step with the agents of a service provider, and tells what their worker would do with it.</summary>
+internal sealed class StepPredictor(IServiceProvider services)
+{
+    private readonly ILookup<string, AgentRegistration> agents = services
+        .GetServices<AgentRegistration>()
+        .ToLookup(agent => agent.Type, StringComparer.Ordinal);
+
+    /// <summary>Returns the versions that a worker would try for a command, in order.</summary>
+    public List<AgentRegistration> VersionsFor(string agentType, string? contract, bool compensates = false) =>
+        [
+            .. (agents[agentType].FirstOrDefault()?.Versions ?? [])
+                .Where(version =>
+                    contract is null
+                    || version.Contract == contract
+                    || (compensates && version.Definitions.Contains(contract, StringComparer.Ordinal))
+                )
+                .OrderByDescending(version => version.Contract == contract),
+        ];
+
+    /// <summary>The prediction for a step that no version can take.</summary>
+    public Prediction Lacking(string agentType, string what) =>
+        agents.Contains(agentType)
+            ? new(StepOutcome.NeedsOldWorker, $"This build lacks the {what}.")
+            : new(StepOutcome.UnknownAgent, $"This build has no agent of type '{agentType}'.");
+
+    /// <summary>Replays a step that has started. The output of a completed step is compared too.</summary>
+    public async Task<Prediction> ReplayAsync(RunRecording run, StepRecording step, CancellationToken cancellationToken)
+    {
+        var versions = VersionsFor(step.AgentType, step.Contract);
+        var definitions = step.Journal.Select(line => line.Definition).OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        if (versions.Find(version => !definitions.Except(version.Definitions, StringComparer.Ordinal).Any()) is not { } agent)
+        {
+            var names = definitions.Select(HistoryWriter.WithoutSuffix).Distinct(StringComparer.Ordinal);
+            return Lacking(step.AgentType, versions.Count == 0 ? $"contract {step.Contract}" : $"definition {string.Join(" and ", names)}");
+        }
+
+        if ((agent.Options.Inline ? "an inline agent has no journal" : step.Unavailable) is { } cause)
+        {
+            return new(StepOutcome.NotChecked, $"It cannot be replayed: {cause}.");
+        }
+
+        var dry = new DryRun(agent, run, step, explains: false);
+        await dry.ExecuteAsync(services, cancellationToken);
+        if ((dry.Obstacle ?? dry.Outside.First ?? MissingDependency(dry.Error)) is { } obstacle)
+        {
+            return new(StepOutcome.NotChecked, obstacle);
+        }
+
+        var changes = HistoryChanges.Of(dry);
+        var prediction = await JudgeAsync(step, dry, changes);
+        if (
+            changes.Replacement is not { Kind: RequestKind.Effect or RequestKind.Read or RequestKind.Model or RequestKind.ChildRun } changed
+        )
+        {
+            return prediction;
+        }
+
+        // A held call never starts, so its arguments are known only from an execution that nothing holds.
+        var second = new DryRun(agent, run, step, explains: true);
+        await second.ExecuteAsync(services, cancellationToken);
+        return second.Course!.Diverged?.Difference is { } difference && difference.Call.Split('@')[0] == changed.Name.Split('@')[0]
+            ? prediction with
+            {
+                Detail = Prediction.Describe(difference),
+                Change = changed.Kind == RequestKind.Effect ? ChangeOf(difference) : null,
+            }
+            : prediction;
+    }
+
+    private static async Task<Prediction> JudgeAsync(StepRecording step, DryRun dry, HistoryChanges changes)
+    {
+        if (dry.Error is InputRequiredException hold && IsHold(hold.QuestionId))
+        {
+            return new(StepOutcome.Held, changes.Describe(dry) ?? hold.Question.Split('\n')[0]);
+        }
+
+        if (dry.Error is { } error and not (InputRequiredException or SuspendSignal))
+        {
+            var thrown = $"The agent throws {error.GetType().Name}: {error.Message}";
+            return changes.Missing.Count == 0 && step.Status == RunJson.NameOf(StepStatus.RetryWait)
+                ? new(StepOutcome.NotChecked, $"Its last attempt failed, and so does its replay. {thrown}")
+                : new(StepOutcome.Fails, thrown);
+        }
+
+        if (changes.Describe(dry) is { } difference)
+        {
+            return changes.Replacement?.Kind switch
+            {
+                RequestKind.Model => new(StepOutcome.AsksModelAgain, difference) { CostUsd = CostOf(step, changes) },
+                RequestKind.Question => new(StepOutcome.AsksPersonAgain, difference),
+                _ => new(StepOutcome.Diverges, difference),
+            };
+        }
+
+        if (await dry.DivergencesAsync() is [var logged, ..])
+        {
+            return new(StepOutcome.Diverges, logged);
+        }
+
+        if (step.Output is not null && changes.Added is [var added, ..])
+        {
+            return new(StepOutcome.Diverges, $"The agent requests '{added.Name}' after its last recorded call.");
+        }
+
+        if (
+            step.Output is not null
+            && dry is { Error: null, Output: { } output }
+            && !JsonElement.DeepEquals(JsonElement.Parse(step.Output), output)
+        )
+        {
+            var (recorded, actual) = (JsonNode.Parse(step.Output), JsonNode.Parse(output.GetRawText()));
+            return new(StepOutcome.Diverges, Prediction.Describe(Divergence.Between("output", "the output differs", recorded, actual)));
+        }
+
+        return new(StepOutcome.Resumes);
+    }
+
+    private static bool IsHold(string questionId) =>
+        questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)
+        || questionId.StartsWith(ReplayGuard.QuestionPrefix, StringComparison.Ordinal);
+
+    // The check may have been given fewer services than the worker has.
+    private static string? MissingDependency(Exception? error) =>
+        error?.Message.Contains("Unable to resolve service", StringComparison.Ordinal) is true ? error.Message : null;
+
+    /// <summary>A new answer changes the later prompts too, so every answer that the replay has not reached counts.</summary>
+    private static decimal? CostOf(StepRecording step, HistoryChanges changes)
+    {
+        var keys = changes.Missing.Where(request => request.Kind == RequestKind.Model).Select(request => request.Key).ToHashSet();
+        var paid = step
+            .Journal.Where(line => line is { Kind: JournalKind.Outcome, CostMicroUsd: not null } && keys.Contains(line.Key))
+            .ToList();
+        return paid.Count == 0 ? null : paid.Sum(line => line.CostMicroUsd) / 1_000_000m;
+    }
+
+    private static string ChangeOf(Divergence difference)
+    {
+        var tool = difference.Call.Split('@')[0];
+        if (Number(difference.Recorded) is not { } before || Number(difference.Actual) is not { } now)
+        {
+            return $"would call {tool} with other arguments";
+        }
+
+        // The journal drops trailing zeros.
+        var format = before.Scale + now.Scale == 0 ? "F0" : $"F{Math.Max(2, (int)Math.Max(before.Scale, now.Scale))}";
+        return $"would {tool} {now.ToString(format, CultureInfo.InvariantCulture)} instead of {before.ToString(format, CultureInfo.InvariantCulture)}";
+
+        static decimal? Number(string json) =>
+            decimal.TryParse(json, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) ? value : null;
+    }
+}

@@ -1,0 +1,88 @@
+using Coordination.Monitor;
+using Coordination.Operations;
+using Coordination.Sagas.Runs;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Coordination.TestHost;
+
+/// <summary>Replays the steps of a test host offline, so that a test finds the code which would differ after a crash or a suspension.</summary>
+internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAuditTrail
+{
+    private static readonly string[] Replayed =
+    [
+        .. new[] { StepStatus.Done, StepStatus.Dispatched, StepStatus.InputWait }.Select(status => RunJson.NameOf(status)),
+    ];
+
+    private readonly Dictionary<Guid, (string Steps, long Records)> checkedRuns = [];
+    private readonly HashSet<(Guid RunId, string StepId, bool IsDone, int Records)> checkedSteps = [];
+
+    /// <summary>Reads runs for the test itself, which the audit log does not record.</summary>
+    public RunExporter Exporter =>
+        field ??= ActivatorUtilities.CreateInstance<RunExporter>(services, new RunPageReads(reads, new RunListReads(reads)), this);
+
+    /// <summary>Call it after the agents are registered. They keep their prompts from then on, so that a difference can show both.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        foreach (var agent in services.Where(service => service.ServiceType == typeof(AgentRegistration)))
+        {
+            ((AgentRegistration)agent.ImplementationInstance!).Options.KeepPrompts = true;
+        }
+
+        services.AddRunClient().AddOperationsSchema();
+        services.TryAddSingleton<MonitorOptions>();
+        services.TryAddSingleton<Reads>();
+        services.TryAddSingleton<StepReplays>();
+    }
+
+    /// <summary>Replays each step that has completed or suspended since the last call. The engine must be idle.</summary>
+    /// <exception cref="InvalidOperationException">A replay differs. The message has the first difference.</exception>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        var runs = await reads.QueryAsync(
+            $"""
+            SELECT r.run_id, r.steps, (SELECT count(*) FROM coordination.effect_journal j WHERE j.run_id = r.run_id) AS records
+            FROM coordination.run r ORDER BY r.run_id
+            """,
+            row => (Id: row.Id("run_id"), State: (row.Text("steps"), row.Long("records"))),
+            cancellationToken
+        );
+        var predictor = new StepPredictor(services);
+        foreach (var (id, state) in runs.Where(run => checkedRuns.GetValueOrDefault(run.Id) != run.State))
+        {
+            RunRecording run;
+            try
+            {
+                run = await Exporter.ExportAsync(id, stepId: null, Viewer.AtCommandLine("test"), cancellationToken);
+            }
+            catch (Refusal)
+            {
+                // The run is too large for an export, or retention has removed it.
+                continue;
+            }
+
+            foreach (var step in run.Steps.Where(IsDue))
+            {
+                if (
+                    checkedSteps.Add((id, step.Id, step.Output is not null, step.Journal.Count))
+                    && await predictor.ReplayAsync(run, step, cancellationToken)
+                        is { Outcome: >= StepOutcome.AsksModelAgain and <= StepOutcome.Held or StepOutcome.Fails } found
+                )
+                {
+                    throw new InvalidOperationException(
+                        $"A replay of step '{step.Id}' (agent '{step.AgentType}', run {id}) differs from its first execution: {found.Detail}\n"
+                            + "Take times, ids and random numbers from the context (Now, NewId, NextRandom), and other changing values from a Read."
+                    );
+                }
+            }
+
+            checkedRuns[id] = state;
+        }
+    }
+
+    Task IAuditTrail.WriteAsync(AuditEntry entry, CancellationToken ct) => Task.CompletedTask;
+
+    private static bool IsDue(StepRecording step) =>
+        step is { Unavailable: null, IsAgreed: false, Contract: not VotePlan.Contract }
+        && Replayed.Contains(step.Status, StringComparer.Ordinal)
+        && (step.Output is not null || step.Journal.Count > 0);
+}
