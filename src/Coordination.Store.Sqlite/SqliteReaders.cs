@@ -77,6 +77,7 @@ internal sealed class SqliteReaders(SqliteStoreOptions options) : IDisposable
     {
         var connection = new SqliteConnection(options.ConnectionString);
         connection.Open();
+        options.Opened?.Invoke(connection);
         return new PreparedCommands(connection);
     }
 }

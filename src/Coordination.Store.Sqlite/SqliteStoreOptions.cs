@@ -20,6 +20,9 @@ public sealed class SqliteStoreOptions
     /// <summary>Whether opening a missing file fails instead of creating it.</summary>
     internal bool MustExist { get; set; }
 
+    /// <summary>Lets the test host change each connection of the writer and the readers. Changed connections are not pooled.</summary>
+    internal Action<SqliteConnection>? Opened { get; set; }
+
     internal string ConnectionString =>
         new SqliteConnectionStringBuilder
         {
@@ -27,7 +30,7 @@ public sealed class SqliteStoreOptions
             Mode = MustExist ? SqliteOpenMode.ReadWrite : SqliteOpenMode.ReadWriteCreate,
             DefaultTimeout = Math.Max(1, (int)LockTimeout.TotalSeconds),
             ForeignKeys = true,
-        }.ConnectionString;
+        }.ConnectionString + (Opened is null ? "" : ";Pooling=False");
 }
 
 internal sealed class SqliteStoreOptionsValidation : IValidateOptions<SqliteStoreOptions>

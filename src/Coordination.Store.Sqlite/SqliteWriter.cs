@@ -221,6 +221,7 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
             $"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA busy_timeout = {BusyMilliseconds}; "
             + $"PRAGMA temp_store = MEMORY; PRAGMA cache_size = -{CacheKibibytes};";
         pragma.ExecuteNonQuery();
+        options.Opened?.Invoke(opened);
         return opened;
     }
 

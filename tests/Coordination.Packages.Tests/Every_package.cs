@@ -20,6 +20,7 @@ public sealed class Every_package(Feed feed)
         "Coordination.Store",
         "Coordination.Store.Sqlite",
         "Coordination.Telemetry",
+        "Coordination.TestHost",
         "Coordination.Workers",
     ];
 

@@ -12,7 +12,7 @@ internal static class AffectedTests
         ["AgentFramework"] = ["Models"],
         ["Analyzers"] = ["EndToEnd"],
         ["AspNetCore"] = ["Monitor"],
-        ["Claims"] = ["Host"],
+        ["Claims"] = ["Claims", "Host"],
         ["Client"] = ["Workers", "Sagas"],
         ["Operations"] = ["Monitor"],
         ["Persistence"] = ["Persistence", "Simulation"],
@@ -20,6 +20,7 @@ internal static class AffectedTests
         ["Sagas"] = ["Sagas", "Simulation"],
         ["Store"] = ["Persistence", "Simulation"],
         ["Store.Sqlite"] = ["Persistence"],
+        ["TestHost"] = ["TestHost", "Claims"],
         ["Workers"] = ["Workers", "Models", "Simulation"],
         ["Contracts.Gate"] = ["Contracts"],
         ["Faults.Node"] = ["Faults"],
@@ -35,15 +36,15 @@ internal static class AffectedTests
     /// <summary>The programs for a project, which is given by its name, with or without "Coordination.", or by a path in its folder.</summary>
     public static IReadOnlyList<TestProgram> OfProject(string project, IReadOnlyList<TestProgram> programs)
     {
-        var name = ProjectOf(project) ?? project.TrimEnd('/');
-        if (name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
-            name = name[Prefix.Length..];
+        var name = WithoutPrefix(ProjectOf(project) ?? project.TrimEnd('/'));
         string[] tested = name.EndsWith(Suffix, StringComparison.OrdinalIgnoreCase)
             ? [name[..^Suffix.Length]]
             : Programs.GetValueOrDefault(name, [name]);
         return
         [
-            .. programs.Where(program => tested.Any(one => program.Name.Equals(Prefix + one + Suffix, StringComparison.OrdinalIgnoreCase))),
+            .. programs.Where(program =>
+                tested.Any(one => WithoutPrefix(program.Name).Equals(one + Suffix, StringComparison.OrdinalIgnoreCase))
+            ),
         ];
     }
 
@@ -54,6 +55,9 @@ internal static class AffectedTests
         : [];
 
     public static bool IsOfPage(string path) => path.StartsWith(QuickRun.Page + "/", StringComparison.Ordinal);
+
+    private static string WithoutPrefix(string name) =>
+        name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) ? name[Prefix.Length..] : name;
 
     private static string? ProjectOf(string path) =>
         path.Split('/').SkipWhile(part => part == ".").ToArray() is ["src" or "tests" or "samples", var project, ..] ? project : null;

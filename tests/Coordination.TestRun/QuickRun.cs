@@ -60,7 +60,7 @@ internal sealed class QuickRun(string root)
         var solution = Path.Combine(root, "artifacts", "quick.slnx");
         new XElement(
             "Solution",
-            programs.Select(program => new XElement("Project", new XAttribute("Path", $"../tests/{program.Name}/{program.Name}.csproj")))
+            programs.Select(program => new XElement("Project", new XAttribute("Path", $"../{program.Folder}/{program.Name}.csproj")))
         ).Save(solution);
         return SucceedsAsync("dotnet", "msbuild", solution, "-restore", "-maxCpuCount", "-verbosity:quiet", "-tl:off");
     }

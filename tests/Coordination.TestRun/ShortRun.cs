@@ -36,7 +36,7 @@ internal sealed class ShortRun(string root, IReadOnlyList<TestProgram> all)
     // A program that was not built cannot list its tests.
     private int CountInSources(TestProgram program) =>
         Directory
-            .EnumerateFiles(Path.Combine(root, "tests", program.Name), "*.cs", SearchOption.AllDirectories)
+            .EnumerateFiles(Path.Combine(root, program.Folder), "*.cs", SearchOption.AllDirectories)
             .SelectMany(File.ReadLines)
             .Select(line => line.TrimStart())
             .Count(line => line.StartsWith("[Fact", StringComparison.Ordinal) || line.StartsWith("[Theory", StringComparison.Ordinal));

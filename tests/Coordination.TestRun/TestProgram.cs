@@ -49,10 +49,15 @@ internal sealed record TestProgram(string Name, string File)
         return [.. programs.Where((_, index) => index % numbers[1] == numbers[0] - 1)];
     }
 
+    /// <summary>The folder of its project. A sample's tests are named after the sample, and lie in its folder.</summary>
+    public string Folder =>
+        Name.StartsWith("Coordination.", StringComparison.Ordinal) ? $"tests/{Name}" : $"samples/{Name.Split('.')[0]}/{Name}";
+
     public static IReadOnlyList<TestProgram> All(string root, string configuration = "release") =>
         [
             .. Directory
                 .EnumerateFiles(Path.Combine(root, "tests"), "*.Tests.csproj", SearchOption.AllDirectories)
+                .Concat(Directory.EnumerateFiles(Path.Combine(root, "samples"), "*.Tests.csproj", SearchOption.AllDirectories))
                 .Select(project => Path.GetFileNameWithoutExtension(project))
                 .OrderBy(name => Array.IndexOf(Longest, name) is var place and >= 0 ? place : Longest.Length)
                 .ThenBy(name => name, StringComparer.Ordinal)

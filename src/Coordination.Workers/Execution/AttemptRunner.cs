@@ -337,8 +337,9 @@ internal sealed class AttemptRunner(
     {
         var (claim, step, worked) = (attempt.Claim, attempt.Claim.Command, time.GetElapsedTime(attempt.Claim.AskedAt));
         var now = claim.ClaimedAt + worked;
+        var latest = options.TrustsWakeUps && wait.IsAwaited ? wait.EndsAt ?? now.AddYears(1) : wait.Latest(now);
         // The agent may have gone on for long after the stop refused its call.
-        var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : wait.Latest(now) - now;
+        var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : latest - now;
         var report = progress.Suspended(wait, now, worked);
         try
         {

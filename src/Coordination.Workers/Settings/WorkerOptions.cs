@@ -49,6 +49,9 @@ public sealed class WorkerOptions
     /// </summary>
     public TimeSpan KeepEffects { get; set; } = TimeSpan.FromDays(400);
 
+    /// <summary>Whether a step waits for a child run or a message without resuming in between. The test host sets it, because it loses no wake-up.</summary>
+    internal bool TrustsWakeUps { get; set; }
+
     /// <summary>Lists the settings that are out of range.</summary>
     internal IEnumerable<string> Problems()
     {

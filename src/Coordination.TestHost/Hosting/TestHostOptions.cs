@@ -1,0 +1,11 @@
+namespace Coordination.TestHost;
+
+/// <summary>The settings of a <see cref="CoordinationTestHost"/>.</summary>
+public sealed record TestHostOptions
+{
+    /// <summary>Whether each step is replayed from its journal when it completes or is suspended. The first difference fails the test.</summary>
+    public bool ReplayEveryStep { get; init; } = true;
+
+    /// <summary>The real time after which a call of the host fails and names what is still busy. There is no limit under a debugger.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
+}

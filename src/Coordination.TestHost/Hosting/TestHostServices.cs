@@ -1,0 +1,97 @@
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+using MassTransit;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.TestHost;
+
+/// <summary>Registers the embedded engine with the application's services, on a clock that can skip.</summary>
+internal static class TestHostServices
+{
+    public static void AddTo(IServiceCollection services, string file, Action<CoordinationBuilder> configure, TestHostOptions options)
+    {
+        var clock = new SkippingClock();
+        services.ConfigureWorkers(workers =>
+        {
+            // The lease must outlast a breakpoint.
+            workers.LeaseTtl = TimeSpan.FromHours(1);
+            workers.ShutdownGrace = TimeSpan.Zero;
+            workers.TrustsWakeUps = true;
+        });
+        services.AddCoordination(coordination =>
+        {
+            configure(coordination);
+            AddEngine(coordination, file, clock);
+        });
+        services.AddWorkersSchema().AddRunClient();
+        foreach (
+            var agent in services.Where(one => !one.IsKeyedService).Select(one => one.ImplementationInstance).OfType<AgentRegistration>()
+        )
+        {
+            agent.Options.WaitInPlace = TimeSpan.Zero;
+        }
+
+        services.RemoveAll<TimeProvider>().AddSingleton<TimeProvider>(clock).AddSingleton(clock);
+        services.AddSingleton<IHostLifetime, NoLifetime>().AddSingleton<IdleEngine>();
+        Decorate<IOutboxStore, WatchedOutbox>(services, store => new WatchedOutbox(store));
+        Decorate<IOutboxRelay, EmittedEvents>(services, relay => new EmittedEvents(relay));
+        if (options.ReplayEveryStep)
+        {
+            StepReplays.AddTo(services);
+        }
+    }
+
+    private static void AddEngine(CoordinationBuilder coordination, string file, SkippingClock clock)
+    {
+        if (coordination.Store is not null || coordination.Transport is not null)
+        {
+            throw new InvalidOperationException(
+                "The test host has its own store and transport. Remove the calls of UsePostgres, UseSqlite, UseRabbitMq and UseInMemory."
+            );
+        }
+
+        if (coordination.Services.Any(service => service.ServiceType == typeof(IBus)))
+        {
+            coordination.Isolate();
+        }
+
+        coordination.UseInMemory().UseSqlite(file, store => store.Opened = Prepare);
+        if (!coordination.Services.Any(service => service.ServiceType == typeof(RunsOptions)))
+        {
+            coordination.AddRuns();
+        }
+
+        void Prepare(SqliteConnection connection)
+        {
+            clock.AddTo(connection);
+            using var pragma = connection.CreateCommand();
+            pragma.CommandText = "PRAGMA synchronous = OFF";
+            pragma.ExecuteNonQuery();
+        }
+    }
+
+    private static void Decorate<TService, TDecorator>(IServiceCollection services, Func<TService, TDecorator> decorate)
+        where TService : class
+        where TDecorator : class, TService
+    {
+        var inner = services.Last(service => service.ServiceType == typeof(TService));
+        services.AddSingleton(provider =>
+            decorate(
+                (TService)(
+                    inner.ImplementationFactory?.Invoke(provider) ?? ActivatorUtilities.CreateInstance(provider, inner.ImplementationType!)
+                )
+            )
+        );
+        services.AddSingleton<TService>(provider => provider.GetRequiredService<TDecorator>());
+    }
+
+    /// <summary>Leaves the process's signals to the test runner.</summary>
+    private sealed class NoLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
