@@ -26,6 +26,10 @@ public sealed class When_commands_use_PgBouncer(When_commands_use_PgBouncer.Pool
 
         (await application.DoAsync("runs list --status waiting")).Out.ShouldContain($"{asking}");
         (await application.DoAsync($"runs show {asking}")).Out.ShouldContain("Pay the invoice?");
+        var folder = Directory.CreateTempSubdirectory("export-");
+        await application.DoAsync($"runs export --unfinished --agent mailer --to {folder.FullName}");
+        File.Exists(Path.Combine(folder.FullName, $"replay-{doubtful}.json")).ShouldBeTrue();
+        folder.Delete(recursive: true);
         await application.DoAsync($"runs answer {asking} one ok true");
         await application.DoAsync($"runs cancel {unwanted}");
         await application.DoAsync(
@@ -36,10 +40,6 @@ public sealed class When_commands_use_PgBouncer(When_commands_use_PgBouncer.Pool
         (await application.EndAsync(unwanted)).Status.ShouldBe("cancelled");
         (await application.EndAsync(doubtful)).Status.ShouldBe("completed");
         (await application.DoAsync($"runs export {doubtful} --to -")).Out.ShouldContain("mailer");
-        var folder = Directory.CreateTempSubdirectory("export-");
-        await application.DoAsync($"runs export --unfinished --agent mailer --to {folder.FullName}");
-        File.Exists(Path.Combine(folder.FullName, $"replay-{doubtful}.json")).ShouldBeTrue();
-        folder.Delete(recursive: true);
         (await application.DoAsync("audit list")).Out.ShouldContain("run.cancel");
         (await application.DoAsync("registry list")).Out.ShouldContain("payer");
         await application.DoAsync("locks list");

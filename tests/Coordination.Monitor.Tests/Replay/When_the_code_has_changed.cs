@@ -45,6 +45,7 @@ public sealed class When_the_code_has_changed(Recorder recorder) : IClassFixture
         difference.Actual.ShouldEndWith("rrr Be brief.\"");
         (unknown.Call, unknown.Recorded).ShouldBe(("model@1", "(not kept)"));
         unknown.Message.ShouldContain("AgentOptions.KeepPrompts");
+        difference.Message.ShouldNotContain("had not ended");
     }
 
     [Fact]

@@ -64,15 +64,27 @@ internal sealed record Refund(decimal Amount);
 
 internal sealed record RefundWithNote(decimal Amount, string? Note = null);
 
-internal sealed class Refunder(IChatClient model, Build build) : IAgent<RefundInput, string>
+internal sealed class Refunder(IChatClient model, [FromKeyedServices("cheap")] IChatClient cheap, IHttpClientFactory http, Build build)
+    : IAgent<RefundInput, string>
 {
     public async Task<string> ExecuteAsync(RefundInput input, AgentContext context, CancellationToken cancellationToken)
     {
         var (ticket, change) = (new Ticket(input.Number), build.Change);
         List<ChatMessage> prompt = [new(ChatRole.User, $"{(change == Change.Prompt ? "Assess" : "Judge")} ticket #{ticket.Number}")];
-        await (
-            change == Change.OutsideCall ? model.GetResponseAsync(prompt, cancellationToken: cancellationToken) : context.Ask(model, prompt)
-        );
+        if (change == Change.OutsideCall)
+        {
+            // A caught refusal counts too.
+            await Record.ExceptionAsync(() =>
+                (ticket.Number % 3) switch
+                {
+                    0 => model.GetResponseAsync(prompt, cancellationToken: cancellationToken),
+                    1 => cheap.GetResponseAsync(prompt, cancellationToken: cancellationToken),
+                    _ => (Task)http.CreateClient("bank").GetAsync(new Uri("http://bank.test/"), cancellationToken),
+                }
+            );
+        }
+
+        await context.Ask(model, prompt);
         if (!ticket.WaitsEarly)
         {
             object refund =
@@ -87,11 +99,23 @@ internal sealed class Refunder(IChatClient model, Build build) : IAgent<RefundIn
     }
 }
 
+internal sealed class Bank(Build build) : HttpMessageHandler
+{
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        await build.Make("bank", 0);
+        return new HttpResponseMessage();
+    }
+}
+
 internal static class Refunds
 {
     public static IServiceCollection AddRefunds(this IServiceCollection services, Build build) =>
         services
-            .AddSingleton(build)
+            .AddHttpClient("bank")
+            .ConfigurePrimaryHttpMessageHandler(() => new Bank(build))
+            .Services.AddSingleton(build)
+            .AddKeyedSingleton<IChatClient>("cheap", (_, _) => build)
             .AddSingleton<IChatClient>(build)
             .AddModelPrice("judge", ModelPrice.FromUsd(input: 3, output: 15))
             .AddAgent<Refunder>("refunder", agent => Configure(agent, build, isStrict: true))

@@ -35,6 +35,7 @@ public sealed class When_a_build_is_checked : IDisposable
         summaries[3].ShouldBe($"{count / 2} steps resume unchanged, {count / 2} would refund 49.90 instead of 499.00 (and are held)");
         (await CheckAsync(folder, Change.Definition)).Summary.ShouldBe($"{count} steps need the old worker");
         var outside = await CheckAsync(folder, Change.OutsideCall);
+        outside.Summary.ShouldBe($"{count} steps were not checked");
         Should
             .Throw<InvalidOperationException>(() => outside.ThrowIfUnsafe())
             .Message.ShouldContain("calls an IChatClient outside its context");

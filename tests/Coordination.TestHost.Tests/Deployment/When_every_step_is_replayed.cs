@@ -20,11 +20,44 @@ public sealed class When_every_step_is_replayed : IDisposable
             services =>
                 services
                     .AddRefunds(build)
+                    .AddAgent<Varied>("plain")
+                    .AddAgent<Inline>("inline", agent => agent.Inline = true)
                     .AddAgent<Varied>("varied", agent => (agent.StrictReplay, agent.WaitInPlace) = (true, TimeSpan.FromSeconds(1)))
         );
         var waiting = await engine.SubmitAsync("varied", new Case("waits"));
         string[] correct = ["parallel", "checkpoints", "race", "retry", "fallback", "submit", "fails", new('x', 300_000)];
-        await Task.WhenAll(correct.Select(EndAsync));
+        var input = System.Text.Json.JsonSerializer.SerializeToElement(new { kind = "record" });
+        Contracts.V1.PlanStep counting = new()
+        {
+            Id = "one",
+            AgentType = "varied",
+            Input = input,
+            Records = ["counter"],
+        };
+        var others = await engine.Runs.SubmitAsync(
+            new Contracts.V1.RunPlan
+            {
+                Name = "others",
+                Steps =
+                [
+                    counting,
+                    counting with
+                    {
+                        Id = "two",
+                        AgentType = "plain",
+                    },
+                    new()
+                    {
+                        Id = "three",
+                        AgentType = "inline",
+                        Input = input,
+                    },
+                ],
+            },
+            cancellationToken: cancellationToken
+        );
+        await Task.WhenAll(correct.SelectMany(kind => new[] { EndAsync(kind), EndAsync(kind, "plain") }));
+        (await engine.Runs.WaitAsync(others, TimeSpan.FromSeconds(30), cancellationToken)).Status.ShouldBe("completed");
         await Engine.UntilAsync(async () => await engine.QuestionAsync(waiting) is not null, "the question");
         var calls = build.Calls.Count;
 
@@ -47,10 +80,10 @@ public sealed class When_every_step_is_replayed : IDisposable
             );
         }
 
-        async Task EndAsync(string kind)
+        async Task EndAsync(string kind, string agentType = "varied")
         {
             var run = await engine.Runs.WaitAsync(
-                await engine.SubmitAsync("varied", new Case(kind)),
+                await engine.SubmitAsync(agentType, new Case(kind)),
                 TimeSpan.FromSeconds(30),
                 cancellationToken
             );
@@ -59,6 +92,12 @@ public sealed class When_every_step_is_replayed : IDisposable
     }
 
     private sealed record Case(string Kind);
+
+    private sealed class Inline : IAgent<Case, Guid>
+    {
+        public Task<Guid> ExecuteAsync(Case input, AgentContext context, CancellationToken cancellationToken) =>
+            Task.FromResult(Guid.NewGuid());
+    }
 
     private sealed class Varied(IChatClient model, Build build, RunClient runs) : IAgent<Case, string>
     {
@@ -105,6 +144,10 @@ public sealed class When_every_step_is_replayed : IDisposable
                     break;
                 case "submit":
                     return $"{await runs.SubmitAsync(Plan.Named("other").Step("step", "varied", new Case("leaf")).Build(), cancellationToken: cancellationToken)}";
+                case "record":
+                    var counter = context.Record<int>("counter");
+                    counter.Set(counter.Value + 1);
+                    return $"{counter.Value}";
                 case "fails":
                     await Act(1);
                     throw new PermanentFailure("It fails.");
