@@ -47,15 +47,15 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(configure);
         options ??= new TestHostOptions();
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1));
-        var folder = Directory.CreateTempSubdirectory("coordination-test-host-");
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero, nameof(options));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1), nameof(options));
+        var created = Directory.CreateTempSubdirectory("coordination-test-host-");
         CoordinationTestHost? test = null;
         try
         {
             var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
-            TestHostServices.AddTo(builder.Services, Path.Combine(folder.FullName, "coordination.db"), configure, options);
-            test = new CoordinationTestHost(builder.Build(), folder, options);
+            TestHostServices.AddTo(builder.Services, Path.Combine(created.FullName, "coordination.db"), configure, options);
+            test = new CoordinationTestHost(builder.Build(), created, options);
             await test.host.StartAsync(cancellationToken);
 
             // The announcer's own first pass may not have begun yet.
@@ -73,7 +73,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
         {
             if (test is null)
             {
-                folder.Delete(recursive: true);
+                created.Delete(recursive: true);
             }
             else
             {
@@ -151,7 +151,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
         {
             return await call(limit.Token);
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException timeout) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             hasFailed = true;
             var waits = await WaitingStep.ReadAsync(Units, cancellationToken);
@@ -159,7 +159,8 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
                 Report(
                     $"The engine is still working after {options.Timeout} of real time (TestHostOptions.Timeout).",
                     Engine.Busy.Select(work => $"Busy: {work}").Concat(waits.Select(step => $"{step}"))
-                )
+                ),
+                timeout
             );
         }
         catch

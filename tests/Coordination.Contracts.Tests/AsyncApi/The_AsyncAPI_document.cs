@@ -41,7 +41,7 @@ public sealed class The_AsyncAPI_document
         try
         {
             var path = Path.Combine(folder.FullName, "asyncapi.json");
-            File.WriteAllText(path, Text.Replace("The attempt succeeded.", "An older comment."));
+            File.WriteAllText(path, Text.Replace("Reports that an attempt succeeded.", "An older comment."));
 
             var (code, output) = await GateAsync(path);
             code.ShouldBe(1);
