@@ -33,11 +33,19 @@ internal static class AgentJson
     /// <summary>For another agent's output, to which its team may add members.</summary>
     public static readonly JsonSerializerOptions Tolerant = new(Reading) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
+    /// <summary>Is told each value that the calling flow reads with <see cref="Tolerant"/>. Only a deployment check sets it.</summary>
+    public static readonly AsyncLocal<Action<JsonElement, Type>?> TolerantReads = new();
+
     /// <summary>Reads a value whole. If the type of a read-only member or a field cannot be read, those members stay unset.</summary>
     /// <param name="json">The value.</param>
     /// <param name="options"><see cref="Reading"/>, or a variant of it.</param>
     public static T? Read<T>(JsonElement json, JsonSerializerOptions options)
     {
+        if (options.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip)
+        {
+            TolerantReads.Value?.Invoke(json, typeof(T));
+        }
+
         try
         {
             return json.Deserialize<T>(options);

@@ -23,6 +23,9 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     /// <summary>The contract that the step's worker needs; null for any, and in exports of release 0.3.</summary>
     public string? Contract { get; init; }
 
+    /// <summary>Set while the input depends on steps that have not completed.</summary>
+    public WiringRecording? Wiring { get; init; }
+
     /// <summary>Whether several agents execute the step in a ballot.</summary>
     public bool IsAgreed { get; init; }
 
@@ -48,8 +51,15 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
 /// <summary>The compensation of a step. Without an input of its own, it gets the step's.</summary>
 internal sealed record CompensationRecording(string AgentType, string? Contract = null, string? Input = null);
 
+/// <summary>The members of a pending step's input that are known, as a JSON object, and the sources of the others.</summary>
+internal sealed record WiringRecording(string Known, IReadOnlyDictionary<string, string> InputFrom);
+
 /// <summary>A question of the step, with its answer if it has one.</summary>
-internal sealed record QuestionRecording(string Id, string? Answer = null);
+internal sealed record QuestionRecording(string Id, string? Answer = null)
+{
+    /// <summary>The answer's JSON Schema, while the question is open.</summary>
+    public string? Schema { get; init; }
+}
 
 /// <summary>A shared record as the step received it.</summary>
 internal sealed record SharedRecordRecording(string Name, long Version, string? Value = null);

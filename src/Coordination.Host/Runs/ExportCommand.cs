@@ -128,6 +128,10 @@ internal static class ExportCommand
                 cancellationToken
             );
         }
+        catch (Refusal refusal) when (refusal.Status == System.Net.HttpStatusCode.NotFound)
+        {
+            throw new CommandFailure(ExitCode.NotFound, refusal.Title, inner: refusal);
+        }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new CommandFailure(

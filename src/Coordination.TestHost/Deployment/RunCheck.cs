@@ -82,12 +82,48 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
 
         if (step.Journal.Count > 0 || step.Questions.Count > 0 || step is { Attempt: > 0, Unavailable: not null })
         {
-            return await predictor.ReplayAsync(run, step, cancellationToken);
+            return await ReplayAsync(step, cancellationToken);
+        }
+
+        if (step.Wiring is { } wiring && new PendingInput(predictor, run).FaultOf(step, wiring) is { } fault)
+        {
+            return new(StepOutcome.Fails, fault);
         }
 
         return predictor.VersionsFor(step.AgentType, step.Contract) is [_, ..] versions
             ? Readable(versions, step, step.Input, (agent, input) => agent.Adapter.Read(input, agent.Options.ValidateNestedInput))
             : predictor.Lacking(step.AgentType, $"contract {step.Contract}");
+    }
+
+    private async Task<Prediction> ReplayAsync(StepRecording step, CancellationToken cancellationToken)
+    {
+        var unread = new UnreadMembers();
+        unread.Watch();
+        var prediction = await predictor.ReplayAsync(run, step, cancellationToken);
+        return
+            prediction.Outcome is StepOutcome.Resumes or StepOutcome.AsksModelAgain or StepOutcome.AsksPersonAgain
+            && unread.Describe(OwnResults(step)) is { } lost
+            ? new(StepOutcome.Diverges, $"{lost} {prediction.Detail}".TrimEnd())
+            : prediction;
+    }
+
+    /// <summary>Returns the results of the step's reads and effects, except those that the old build could not restore either.</summary>
+    private List<JsonElement> OwnResults(StepRecording step)
+    {
+        var records = step.Journal.Select(line => line.ToRecord(run.RunId, step.Id, line.Definition ?? "")).ToList();
+        var keys = HistoryWriter
+            .Read(records)
+            .OfType<Request>()
+            .Where(request => request.Kind is RequestKind.Read or RequestKind.Effect)
+            .Select(request => request.Key)
+            .ToHashSet();
+        return
+        [
+            .. step
+                .Journal.Where(line => line is { Kind: JournalKind.Outcome, Result: not null } && keys.Contains(line.Key))
+                .Where(line => ResultLoss.In(line.Detail) is null)
+                .Select(line => JsonElement.Parse(line.Result!)),
+        ];
     }
 
     private Prediction Compensation(StepRecording step, CompensationRecording undo)
@@ -103,12 +139,23 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         }
 
         var output = step.Output is null ? (JsonElement?)null : JsonElement.Parse(step.Output);
+        var unread = new UnreadMembers();
+        unread.Watch();
         var found = Readable(
             versions,
             step,
             undo.Input ?? step.Input,
             (agent, input) => agent.Adapter.Read(input, validatesNested: false, output)
         );
+        if (
+            found.Outcome == StepOutcome.CanStart
+            && output is { } json
+            && unread.Describe(undo.AgentType == step.AgentType ? [json] : []) is { } lost
+        )
+        {
+            return new(StepOutcome.Diverges, lost);
+        }
+
         return found.Outcome == StepOutcome.CanStart && Is(step, StepStatus.Compensating, StepStatus.CompensationWait)
             ? new(StepOutcome.NotChecked, "The compensation is under way, and the export lacks its journal.")
             : found;

@@ -9,7 +9,7 @@ public enum StepOutcome
     /// <summary>The step or its compensation has not begun, and the agent can read its input.</summary>
     CanStart,
 
-    /// <summary>The build has the step's contract. The input depends on steps that have not completed, so it was not checked.</summary>
+    /// <summary>The input depends on steps that have not completed. Its wiring and its known members fit the build's types.</summary>
     InputUnknown,
 
     /// <summary>A prompt or a model has changed, so the step pays for a new answer. What it does with that answer is unknown.</summary>
@@ -18,7 +18,7 @@ public enum StepOutcome
     /// <summary>A question has changed, so a person is asked again.</summary>
     AsksPersonAgain,
 
-    /// <summary>The step leaves its recorded course, and the worker lets it go on.</summary>
+    /// <summary>The step leaves its recorded course or loses a recorded value, and the worker lets it go on.</summary>
     Diverges,
 
     /// <summary>The step leaves its recorded course, and the worker holds it until a rollback or a person's answer.</summary>

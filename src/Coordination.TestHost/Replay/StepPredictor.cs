@@ -78,7 +78,9 @@ internal sealed class StepPredictor(IServiceProvider services)
     {
         if (dry.Error is InputRequiredException hold && IsHold(hold.QuestionId))
         {
-            return new(StepOutcome.Held, changes.Describe(dry) ?? hold.Question.Split('\n')[0]);
+            // The calls that follow an unreadable result are missing only because of the hold.
+            var isUnreadable = hold.QuestionId.StartsWith($"{Nondeterminism.QuestionPrefix}result-", StringComparison.Ordinal);
+            return new(StepOutcome.Held, (isUnreadable ? null : changes.Describe(dry)) ?? hold.Question.Split('\n')[0]);
         }
 
         if (dry.Error is { } error and not (InputRequiredException or SuspendSignal))
@@ -119,8 +121,17 @@ internal sealed class StepPredictor(IServiceProvider services)
             return new(StepOutcome.Diverges, Prediction.Describe(Divergence.Between("output", "the output differs", recorded, actual)));
         }
 
-        return new(StepOutcome.Resumes);
+        return dry.Error is InputRequiredException question && RefusedAnswer(step, question) is { } refusal
+            ? new(StepOutcome.AsksPersonAgain, refusal)
+            : new(StepOutcome.Resumes);
     }
+
+    /// <summary>Says why the build refuses an answer that the open question invites.</summary>
+    private static string? RefusedAnswer(StepRecording step, InputRequiredException question) =>
+        step.Questions.FirstOrDefault(one => one.Id == question.QuestionId) is { Schema: { } asked }
+        && Schemas.Narrowed(JsonElement.Parse(asked), JsonSerializer.SerializeToElement(question.AnswerSchema), "answer") is { } path
+            ? $"The question '{question.QuestionId}' has another type at '{path}', so the agent may refuse the answer and ask again."
+            : null;
 
     private static bool IsHold(string questionId) =>
         questionId.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal)

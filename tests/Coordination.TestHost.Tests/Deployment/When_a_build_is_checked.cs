@@ -101,7 +101,10 @@ public sealed class When_a_build_is_checked : IDisposable
                 async () => (await engine.Runs.GetQuestionsAsync(null, cancellationToken)).Count == 1,
                 "the child to wait"
             );
-            await engine.ExportAsync(folder, "nobody");
+            (await Should.ThrowAsync<Monitor.Refusal>(() => engine.ExportAsync(folder, "parnt"))).Message.ShouldContain(
+                "did you mean 'parent'"
+            );
+            await engine.ExportAsync(folder, "lenient");
             (await Should.ThrowAsync<InvalidDataException>(() => CheckAsync(folder, Change.None))).Message.ShouldContain("has no runs");
             await engine.ExportAsync(folder, "parent");
         }

@@ -39,6 +39,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     }
 
     /// <summary>Writes a file for each of the <see cref="UnfinishedAsync"/> runs, and then the manifest.</summary>
+    /// <exception cref="Refusal">The agent type is unknown.</exception>
     public async Task<RecordingFolder> ExportUnfinishedAsync(
         string folder,
         string? agentType,
@@ -49,7 +50,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         // An interrupted export must not pass for the earlier one.
         File.Delete(RecordingFolder.ManifestIn(Directory.CreateDirectory(folder).FullName));
         var (written, skipped) = (new List<Guid>(), new List<SkippedRun>());
-        foreach (var runId in await UnfinishedAsync(agentType, cancellationToken))
+        var unfinished = await UnfinishedAsync(agentType, cancellationToken);
+        if (unfinished.Count == 0 && agentType is not null)
+            await RequireKnownAsync(agentType, cancellationToken);
+        foreach (var runId in unfinished)
         {
             try
             {
@@ -65,6 +69,19 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         var manifest = new RecordingFolder(RecordingFolder.FormatName, written, skipped);
         await RecordingFolder.WriteAsync(RecordingFolder.ManifestIn(folder), manifest, cancellationToken);
         return manifest;
+    }
+
+    private async Task RequireKnownAsync(string agentType, CancellationToken cancellationToken)
+    {
+        var known = await reads.QueryAsync(
+            $"SELECT agent_type FROM coordination.coord_v1_agent_types",
+            row => row.Text("agent_type"),
+            cancellationToken
+        );
+        if (!known.Contains(agentType, StringComparer.Ordinal))
+            throw Refusal.NotFound(
+                $"No worker has announced the agent type '{agentType}'{Nearest.Hint(agentType, known)}, and no unfinished run uses it."
+            );
     }
 
     /// <summary>Lists the runs that have not ended, and their child runs, which a failure of the parent would compensate even after their end.</summary>
@@ -159,6 +176,13 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 Input = await ValueAsync(StepInput.Resolve(plan, outputs).Input, "input"),
                 Output = await ValueAsync(step.Output, "output"),
             };
+            if (recording.Input is null && plan.InputFrom is { } sources)
+            {
+                var isKnown = sources.ToLookup(source => outputs.ContainsKey(StepInput.Split(source.Value).StepId));
+                var known = StepInput.Resolve(plan with { InputFrom = isKnown[true].ToDictionary() }, outputs).Input;
+                if (await ValueAsync(known, "input") is { } members)
+                    recording = recording with { Wiring = new(members, isKnown[false].ToDictionary()) };
+            }
             if (own.Exists(entry => entry.Event == HistoryEvents.StepReused))
                 return recording with { Unavailable = "this run reused its output; export the run that executed it" };
             if (recording.Attempt == 0 || recording.Input is null)
@@ -186,7 +210,10 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 .Where(entry => entry.Event == HistoryEvents.QuestionAsked)
                 .Select(entry => entry.Detail["question"])
                 .Union(step.Answers?.Keys ?? [])
-                .Select(id => new QuestionRecording(id, step.Answers?.TryGetValue(id, out var answer) is true ? TextOf(answer) : null)),
+                .Select(id => new QuestionRecording(id, step.Answers?.TryGetValue(id, out var answer) is true ? TextOf(answer) : null)
+                {
+                    Schema = id == step.QuestionId && step.Question?.AnswerSchema is { } schema ? TextOf(schema) : null,
+                }),
         ];
 
     private async Task<List<SharedRecordRecording>> RecordsAsync(string tenant, List<RunEvent> history, CancellationToken cancellationToken)
