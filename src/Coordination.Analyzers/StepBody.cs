@@ -43,15 +43,16 @@ internal sealed class StepBody
             .SelectMany(one => one.GetMembers())
             .Any(member => IsOrOverrides(method, method.ContainingType.FindImplementationForInterfaceMember(member)));
 
-    /// <summary>The operations that a value is computed from, also through locals that are assigned once. The context's results are recorded, so it stops there.</summary>
+    /// <summary>The operations that a value is computed from, also through locals that are assigned once, and what was added to them. The context's results are recorded, so it stops there.</summary>
     public IEnumerable<IOperation> SourcesOf(IOperation value) =>
         Walk(
             value,
             operation =>
                 operation switch
                 {
-                    ILocalReferenceOperation when InitializerOf(operation) is { } initializer => [initializer],
+                    ILocalReferenceOperation when InitializerOf(operation) is { } initializer => [initializer, .. AddedBefore(operation)],
                     IInvocationOperation call when call.Receiver()?.Type.IsA(Context) == true => [],
+                    IPropertyReferenceOperation { Property.Name: "Count" } => [],
                     _ => operation.ChildOperations.ToList(),
                 }
         );
@@ -66,6 +67,24 @@ internal sealed class StepBody
             IPropertyReferenceOperation { Instance: IInstanceReferenceOperation, Property.IsReadOnly: true } => true,
             _ => false,
         };
+
+    /// <summary>What earlier statements have added to a local collection; nothing if the method also removes from it.</summary>
+    private IEnumerable<IOperation> AddedBefore(IOperation collection)
+    {
+        var calls = Calls
+            .Where(call =>
+                call.Receiver() is { } receiver
+                && SymbolEqualityComparer.Default.Equals(VariableOf(receiver), VariableOf(collection))
+                && receiver.Type.IsA("System.Collections.IEnumerable")
+            )
+            .ToList();
+        return calls.Exists(call => call.TargetMethod.Name is "Clear" or "Remove" or "RemoveAt" or "RemoveAll" or "RemoveRange")
+            ? []
+            : calls
+                .Where(call => call.TargetMethod.Name is "Add" or "AddRange" or "Insert" or "InsertRange")
+                .Where(call => call.Parent is IExpressionStatementOperation && call.Syntax.Span.End <= collection.Syntax.SpanStart)
+                .SelectMany(call => call.Arguments);
+    }
 
     private IOperation? InitializerOf(IOperation operation) =>
         operation is ILocalReferenceOperation { Local: var local }

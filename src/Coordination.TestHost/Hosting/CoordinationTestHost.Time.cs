@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Coordination.Persistence;
 
 namespace Coordination.TestHost;
@@ -65,7 +66,8 @@ public sealed partial class CoordinationTestHost
                         : run is { IsTerminal: true, Status: not RunInfo.Completed }
                             ? $"No question '{questionId}' is open. {new RunFailure(run).Message}"
                         : $"No question '{questionId}' is open. Run {runId} is {run.Status}.";
-                    throw new InvalidOperationException(Report(headline, idle.Describe(await TreeAsync(run, token))));
+                    var tree = await TreeAsync(run, token);
+                    throw new InvalidOperationException(Report(headline, idle.Describe(tree).Concat(Errors.Of(tree))));
                 }
 
                 await Runs.AnswerAsync(question.RunId, question.StepId, question.QuestionId, answer, Answerer, token);
@@ -107,7 +109,7 @@ public sealed partial class CoordinationTestHost
                         throw new InvalidOperationException(
                             Report(
                                 $"Run {runId} cannot go on before its deadline, {run.DeadlineAt:u}. Give it what it waits for, or let it expire with AdvanceAsync.",
-                                idle.Describe(tree).Concat(await DeadLettersAsync(token))
+                                idle.Describe(tree).Concat(await DeadLettersAsync(token)).Concat(Errors.Of(tree))
                             )
                         );
                     }
@@ -119,12 +121,18 @@ public sealed partial class CoordinationTestHost
         );
 
     /// <summary>Skips time until the run has ended, and returns its output.</summary>
-    /// <exception cref="RunFailure">The run ended without completing.</exception>
+    /// <exception cref="RunFailure">The run ended without completing. The stack trace begins with the exceptions of the tree's agents.</exception>
     /// <inheritdoc cref="RunToEndAsync(Guid, CancellationToken)"/>
     public async Task<RunOutput<TOutput>> RunToEndAsync<TOutput>(RunHandle<TOutput> run, CancellationToken cancellationToken = default)
     {
         var ended = await RunToEndAsync(run.RunId, cancellationToken).ConfigureAwait(false);
-        return ended.Status == RunInfo.Completed ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
+        if (ended.Status == RunInfo.Completed)
+        {
+            return new(ended.OnlyOutput<TOutput>(), ended);
+        }
+
+        var errors = string.Join('\n', Errors.Of(await TreeAsync(ended, cancellationToken).ConfigureAwait(false)));
+        throw errors.Length == 0 ? new RunFailure(ended) : ExceptionDispatchInfo.SetRemoteStackTrace(new RunFailure(ended), errors);
     }
 #pragma warning restore RS0026
 

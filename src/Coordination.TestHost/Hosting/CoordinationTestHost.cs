@@ -32,6 +32,8 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
 
     private IdleEngine Engine => Services.GetRequiredService<IdleEngine>();
 
+    private AgentErrors Errors => Services.GetRequiredService<AgentErrors>();
+
     private IUnitOfWorkFactory Units => Services.GetRequiredService<IUnitOfWorkFactory>();
 
     /// <summary>Starts a host, and returns when its agents are registered.</summary>

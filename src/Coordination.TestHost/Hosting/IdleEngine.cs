@@ -48,7 +48,7 @@ internal sealed class IdleEngine(IServiceProvider services, IUnitOfWorkFactory u
 
         // The steps match the work only if none of it has become due during their read.
         var steps = await WaitingStep.ReadAsync(units, cancellationToken);
-        return IsBusy(all) ? null : new IdleState(all, steps);
+        return IsBusy(all) ? null : new IdleState(all, steps).WithoutSafetyWakeUps(clock.GetUtcNow());
     }
 
     private bool IsBusy(IReadOnlyList<PendingWork> all)

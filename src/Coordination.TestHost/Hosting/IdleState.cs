@@ -17,6 +17,13 @@ internal sealed record IdleState(IReadOnlyList<PendingWork> Work, IReadOnlyList<
     public bool DefersSubmission =>
         Work.Any(work => work.Kind == WorkKind.Message && work.Name.StartsWith("run.submit.", StringComparison.Ordinal));
 
+    /// <summary>Returns this state with the <see cref="SafetyWakeUps"/> postponed.</summary>
+    public IdleState WithoutSafetyWakeUps(DateTimeOffset now) =>
+        this with
+        {
+            Work = [.. Work.Select(work => SafetyWakeUps.Postpone(work, StepOf(work), now))],
+        };
+
     /// <summary>Whether time alone takes a tree of runs further before its deadline.</summary>
     public bool CanGoOn(IReadOnlyCollection<Guid> tree, DateTimeOffset deadline, IReadOnlyList<OpenQuestion> questions)
     {
@@ -66,7 +73,7 @@ internal sealed record IdleState(IReadOnlyList<PendingWork> Work, IReadOnlyList<
         && (work, StepOf(work)) switch
         {
             ({ Timer: "deadline" or "window" or "hold" }, _) => false,
-            ({ Timer: "question" }, { } step) => !IsHeld(step)
+            ({ Timer: "question" }, { } step) => !step.IsHeld
                 && (HasDefault(step, questions) || work.DueAt < step.QuestionEndsAt - Rounding),
             ({ Kind: WorkKind.Claim }, { Reason: WaitReason.Budget or WaitReason.Paused, HasEnd: false }) => false,
             _ => true,
@@ -74,7 +81,4 @@ internal sealed record IdleState(IReadOnlyList<PendingWork> Work, IReadOnlyList<
 
     private static bool HasDefault(WaitingStep step, IReadOnlyList<OpenQuestion> questions) =>
         questions.Any(open => open.RunId == step.RunId && open.StepId == step.StepId && open.DefaultAnswer is not null);
-
-    private static bool IsHeld(WaitingStep step) =>
-        step.QuestionId?.StartsWith(Nondeterminism.QuestionPrefix, StringComparison.Ordinal) is true;
 }

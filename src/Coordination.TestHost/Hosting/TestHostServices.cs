@@ -4,6 +4,7 @@ using MassTransit;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.TestHost;
 
@@ -19,6 +20,9 @@ internal static class TestHostServices
             workers.LeaseTtl = TimeSpan.FromHours(1);
             workers.ShutdownGrace = TimeSpan.Zero;
             workers.TrustsWakeUps = true;
+
+            // An agent that retries its suspension without a token uses up this time in each of several attempts.
+            workers.CancelGrace = TimeSpan.FromSeconds(1);
         });
         services.AddCoordination(coordination =>
         {
@@ -35,6 +39,8 @@ internal static class TestHostServices
 
         services.RemoveAll<TimeProvider>().AddSingleton<TimeProvider>(clock).AddSingleton(clock);
         services.AddSingleton<IHostLifetime, NoLifetime>().AddSingleton<IdleEngine>();
+        services.AddSingleton<AgentErrors>().AddSingleton<ILoggerProvider>(provider => provider.GetRequiredService<AgentErrors>());
+        services.AddLogging(logging => logging.AddFilter<AgentErrors>(category: null, LogLevel.Warning));
         Decorate<IOutboxStore, WatchedOutbox>(services, store => new WatchedOutbox(store));
         Decorate<IOutboxRelay, EmittedEvents>(services, relay => new EmittedEvents(relay));
         if (options.ReplayEveryStep)

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Coordination.TestHost;
 
 /// <summary>Replays the steps of a test host offline, so that a test finds the code which would differ after a crash or a suspension.</summary>
-internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAuditTrail
+internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadOnlySet<Type> watchedAgents) : IAuditTrail
 {
     private static readonly string[] Replayed =
     [
@@ -23,15 +23,25 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAud
     /// <summary>Call it after the agents are registered. They keep their prompts from then on, so that a difference can show both.</summary>
     public static void AddTo(IServiceCollection services)
     {
-        foreach (var agent in services.Where(service => service.ServiceType == typeof(AgentRegistration)))
+        var watched = new HashSet<Type>();
+        foreach (var registration in services.Where(service => service.ServiceType == typeof(AgentRegistration)))
         {
-            ((AgentRegistration)agent.ImplementationInstance!).Options.KeepPrompts = true;
+            var agent = (AgentRegistration)registration.ImplementationInstance!;
+            agent.Options.KeepPrompts = true;
+            if (
+                services.LastOrDefault(one => !one.IsKeyedService && one.ServiceType == agent.Class) is { } own
+                && WatchedAgents.CanWatch(own)
+            )
+            {
+                watched.Add(agent.Class);
+            }
         }
 
+        CallWatch.AddTo(services);
         services.AddRunClient().AddOperationsSchema();
         services.TryAddSingleton<MonitorOptions>();
         services.TryAddSingleton<Reads>();
-        services.TryAddSingleton<StepReplays>();
+        services.TryAddSingleton(provider => new StepReplays(provider, provider.GetRequiredService<Reads>(), watched));
     }
 
     /// <summary>Replays each step that has completed or suspended since the last call. The engine must be idle.</summary>
@@ -46,7 +56,6 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAud
             row => (Id: row.Id("run_id"), State: (row.Text("steps"), row.Long("records"))),
             cancellationToken
         );
-        var predictor = new StepPredictor(services);
         foreach (var (id, state) in runs.Where(run => checkedRuns.GetValueOrDefault(run.Id) != run.State))
         {
             RunRecording run;
@@ -64,14 +73,10 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAud
             {
                 if (
                     checkedSteps.Add((id, step.Id, step.Output is not null, step.Journal.Count))
-                    && await predictor.ReplayAsync(run, step, cancellationToken)
-                        is { Outcome: >= StepOutcome.AsksModelAgain and <= StepOutcome.Held or StepOutcome.Fails } found
+                    && await FaultOfAsync(run, step, cancellationToken) is { } fault
                 )
                 {
-                    throw new InvalidOperationException(
-                        $"A replay of step '{step.Id}' (agent '{step.AgentType}', run {id}) differs from its first execution: {found.Detail}\n"
-                            + "Take times, ids and random numbers from the context (Now, NewId, NextRandom), and other changing values from a Read."
-                    );
+                    throw new InvalidOperationException($"A replay of step '{step.Id}' (agent '{step.AgentType}', run {id}) {fault}");
                 }
             }
 
@@ -80,6 +85,20 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads) : IAud
     }
 
     Task IAuditTrail.WriteAsync(AuditEntry entry, CancellationToken ct) => Task.CompletedTask;
+
+    private async Task<string?> FaultOfAsync(RunRecording run, StepRecording step, CancellationToken cancellationToken)
+    {
+        await using var agents = new WatchedAgents(services, watchedAgents);
+        var calls = CallWatch.Begin();
+        var found = await new StepPredictor(agents).ReplayAsync(run, step, cancellationToken);
+        return calls.First
+            ?? (
+                found.Outcome is >= StepOutcome.AsksModelAgain and <= StepOutcome.Held or StepOutcome.Fails
+                    ? $"differs from its first execution: {found.Detail}\n"
+                        + "Take times, ids and random numbers from the context (Now, NewId, NextRandom), and other changing values from a Read."
+                    : null
+            );
+    }
 
     private static bool IsDue(StepRecording step) =>
         step is { Unavailable: null, IsAgreed: false, Contract: not VotePlan.Contract }

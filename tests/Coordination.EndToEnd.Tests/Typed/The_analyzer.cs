@@ -19,6 +19,10 @@ public sealed class The_analyzer
         """var id = Guid.NewGuid(); var text = $"{id}?"; context.AskPerson<int>("a", text); context.AskPerson<int>("b", text);""",
         "context.NewId()"
     )]
+    [InlineData(
+        """System.Collections.Generic.List<ChatMessage> chat = []; chat.Add(new(ChatRole.User, $"{DateTime.UtcNow}")); await context.Ask(model, chat);""",
+        "context.Now()"
+    )]
     public Task Reports_an_unrecorded_value_in_a_journaled_call(string code, string remedy) => ShouldReportAsync(code, "COORD001", remedy);
 
     [Theory]
@@ -79,6 +83,9 @@ public sealed class The_analyzer
     )]
     [InlineData("""plan.AddStep("b", Agents.Ledger, () => new Booking("c", +pay.Output.Cents, true ? pay.Output.Id : ""));""")]
     [InlineData("""System.Linq.Expressions.Expression<Func<int>> tree = () => pay.Output.Cents * 2;""")]
+    [InlineData(
+        """System.Collections.Generic.List<ChatMessage> chat = []; await context.Ask(model, chat); chat.Add(new(ChatRole.User, $"{DateTime.UtcNow}"));"""
+    )]
     public async Task Accepts(string code) => (await DiagnosticsOfAsync(code)).ShouldBeEmpty();
 
     [Theory]

@@ -2,6 +2,7 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Sagas.Consensus;
 using Coordination.Workers;
+using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.TestHost.Tests.Hosting;
@@ -153,11 +154,55 @@ public sealed class The_test_host
         test.Now().ShouldBe(TimeProvider.System.GetUtcNow(), Tolerance);
     }
 
+    [Fact]
+    public async Task Skips_the_wake_ups_at_which_nothing_has_changed()
+    {
+        await using var test = await Scripted.StartAsync(WorkAsync, new() { Timeout = TimeSpan.FromSeconds(30) });
+        var start = test.Now();
+
+        var waiting = await test.SubmitAsync("asker and listener", plan => plan.Within(30 * Day));
+        await test.AdvanceAsync(Day);
+        await test.Runs.SendAsync(waiting, "go", new Note("now"));
+        (await test.RunToEndAsync(waiting)).Value.Text.ShouldBe("now, nothing, False");
+        test.Now().ShouldBe(start + 10 * Day, Tolerance);
+        DateTimeOffset.Parse(test.Emitted<Note>().Single().Text, null).ShouldBe(start + 3 * Day, 10 * Tolerance);
+
+        var spending = await test.SubmitAsync("spender", plan => plan.Within(30 * Day).Budget(usd: 1, strict: true));
+        await test.AdvanceAsync(31 * Day);
+        (await test.Runs.GetAsync(spending))!.Status.ShouldBe(RunInfo.Expired);
+    }
+
+    [Fact]
+    public async Task Shows_the_exception_of_a_child_run()
+    {
+        await using var test = await Scripted.StartAsync(WorkAsync);
+
+        var failure = await Should.ThrowAsync<RunFailure>(test.RunToEndAsync(await test.SubmitAsync("parent of thrower")));
+
+        failure.StackTrace.ShouldNotBeNull().ShouldContain("InvalidOperationException: A bug.");
+        failure.StackTrace.ShouldContain(nameof(WorkAsync));
+    }
+
+    [Fact]
+    public async Task Fails_at_a_call_that_a_replay_repeats()
+    {
+        await using var test = await CoordinationTestHost.StartAsync(coordination =>
+        {
+            coordination.Services.AddSingleton<IChatClient, Fake>().AddAgent<Caller>(Scripted.Contract);
+            coordination.Services.AddHttpClient("mail").ConfigurePrimaryHttpMessageHandler(() => new Fake());
+        });
+
+        await test.RunToEndAsync(await test.SubmitAsync("journaled"));
+        (await test.StuckAsync(await test.SubmitAsync("model"))).ShouldContain("context.Model");
+        (await test.StuckAsync(await test.SubmitAsync("post"))).ShouldContain("POST mail.invalid/send");
+        test.Services.GetRequiredService<IChatClient>().ShouldBeOfType<Fake>();
+    }
+
     private async Task<string> WorkAsync(string job, AgentContext context, CancellationToken token)
     {
         switch (job)
         {
-            case "parent of sleeper" or "parent of asker":
+            case "parent of sleeper" or "parent of asker" or "parent of thrower":
                 return (await context.CallAsync("child", Scripted.Contract, new Job(job.Split(' ')[^1]), token)).Text;
             case "orphan":
                 return (await context.CallAsync("child", new AgentContract<Job, Note>("absent"), new Job(job), token)).Text;
@@ -190,11 +235,51 @@ public sealed class The_test_host
                 await context.Effect("pay", EffectClass.Keyed, new Note($"{Guid.NewGuid()}"), (_, _) => Task.CompletedTask);
                 await context.SleepAsync(Day, token);
                 break;
+            case "thrower":
+                throw new InvalidOperationException("A bug.");
+            case "asker and listener":
+                var answer = context.AskPersonAsync<bool>("approve", new("May I?") { Default = (10 * Day, false) }, token);
+                var first = await context.ReceiveAsync<Note>("go", 20 * Day, token);
+                var second = await context.ReceiveAsync<Note>("go", 2 * Day, token);
+                context.Emit(new Note($"{context.Now():O}"));
+                return $"{first?.Payload.Text}, {second?.Payload.Text ?? "nothing"}, {await answer}";
             case "hanger":
                 await Task.Delay(Timeout.InfiniteTimeSpan, token);
                 break;
         }
 
         return job;
+    }
+
+    private sealed class Caller(IChatClient model, IHttpClientFactory clients) : IAgent<Job, Note>
+    {
+        public async Task<Note> ExecuteAsync(Job job, AgentContext context, CancellationToken cancellationToken)
+        {
+            await (job.Name == "model" ? model : context.Model(model)).GetResponseAsync("Hello", cancellationToken: cancellationToken);
+            await (job.Name == "post" ? PostAsync() : context.Effect("mail", EffectClass.Keyed, job, (_, _) => PostAsync()));
+            return new(job.Name);
+
+            async Task PostAsync() => await clients.CreateClient("mail").PostAsync("http://mail.invalid/send", null, cancellationToken);
+        }
+    }
+
+    private sealed class Fake : HttpMessageHandler, IChatClient
+    {
+        public Task<ChatResponse> GetResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, "Hello")));
+
+        public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+            IEnumerable<ChatMessage> messages,
+            ChatOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => throw new NotSupportedException();
+
+        public object? GetService(Type serviceType, object? serviceKey = null) => null;
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage());
     }
 }
