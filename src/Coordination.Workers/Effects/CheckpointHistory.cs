@@ -21,9 +21,17 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
     /// <summary>The stored checkpoints that are newer than the one which <c>Kept</c> has returned.</summary>
     private readonly HashSet<RequestState> passedOver = [];
 
+    /// <summary>The names whose last checkpoint a scope has skipped to, and that it has not saved since.</summary>
+    private readonly HashSet<(ScopeScheduler, string)> skippedTo = [];
+
     public Task KeepAsync(string name, JournalRecord record)
     {
         var scope = scheduler.Current.Scope;
+        if (RepeatsSkipped(scheduler.Current, name, record))
+        {
+            return Task.CompletedTask;
+        }
+
         return FlushAfterAsync(
             session.ScheduleAsync(
                 new Request(RequestKind.Checkpoint, name),
@@ -82,6 +90,11 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
             if (checkpoint is not null && checkpoint.Request.Scope == flow.Scope.Key)
             {
                 var skipped = flow.Scope.Replay.Skip(read, checkpoint);
+                if (!passedOver.Any(one => one.Request.Name == name))
+                {
+                    skippedTo.Add((flow.Scope, name));
+                }
+
                 flow.Scope.Events.Add(read.Number, skipped.SelectMany(one => one.Request.Events ?? []), isSaved: true);
                 foreach (var (textName, text) in skipped.SelectMany(one => one.Request.Texts ?? []))
                 {
@@ -90,6 +103,19 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
             }
 
             return current[name] = checkpoint is null ? null : stored[checkpoint.Number];
+        }
+    }
+
+    /// <summary>
+    /// Whether the flow saves the value that it has just read. That is the checkpoint which it has skipped to; as a new request it would make every later call new.
+    /// </summary>
+    private bool RepeatsSkipped(Flow flow, string name, JournalRecord record)
+    {
+        lock (scheduler.Gate)
+        {
+            return skippedTo.Remove((flow.Scope, name))
+                && flow.After == used[(flow.Scope, name)]
+                && current[name].AsSpan().SequenceEqual(record.Result);
         }
     }
 

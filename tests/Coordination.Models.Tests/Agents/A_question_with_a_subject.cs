@@ -132,6 +132,24 @@ public sealed class A_question_with_a_subject
         (await host.Runs.WaitAsync(new RunHandle<Done>(run), Embedded.Patience, Token)).Value.Text.ShouldBe("no");
     }
 
+    [Fact]
+    public async Task Keeps_its_answer_after_a_checkpoint_that_the_replay_saves_again()
+    {
+        var first = new TestAgentContext { StrictReplay = true };
+        await Should.ThrowAsync<InputRequiredException>(KeepAndAskAsync(first));
+
+        (await KeepAndAskAsync(await first.NextAttemptAsync("approve", true))).ShouldBeTrue();
+
+        static async Task<bool> KeepAndAskAsync(AgentContext context)
+        {
+            var cents = context.Kept("cents", 0);
+            if (cents == 0)
+                cents = await context.Read("price", 1, _ => Task.FromResult(500));
+            await context.KeepAsync("cents", cents);
+            return await AskAsync(context, new Payout(cents));
+        }
+    }
+
     private static Task<bool> AskAsync(AgentContext context, object subject) =>
         context.AskPersonAsync<bool>("approve", new("Pay?") { Subject = subject }, Token);
 
