@@ -8,6 +8,7 @@ namespace Coordination.Faults.Sink;
 /// <param name="Process">Who calls.</param>
 /// <param name="Kill">Before or after it takes effect the caller is ended, and no answer is given; null: it is not.</param>
 /// <param name="KillLog">A file that gets a line before the caller is ended.</param>
+/// <param name="BegunAt">When the caller began the call.</param>
 internal sealed record SinkCall(
     string Key,
     string Class,
@@ -17,7 +18,8 @@ internal sealed record SinkCall(
     string Value,
     int Process,
     string? Kill,
-    string? KillLog
+    string? KillLog,
+    DateTimeOffset? BegunAt = null
 );
 
 /// <summary>What the caller is told.</summary>

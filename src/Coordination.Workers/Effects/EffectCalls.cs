@@ -248,6 +248,13 @@ internal sealed class EffectCalls(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken, intent.Cancellation);
         // The scope ends with this method, because an async-local value never flows back to the caller.
         EffectScope.Current = scope;
-        return await journal.Scheduler.InScopeAsync(() => call(intent.Key, either.Token), intent.Tool.Timeout, either.Token);
+        return await journal.Scheduler.InScopeAsync(FencedCall, intent.Tool.Timeout, either.Token);
+
+        // The scope begins on another thread, and a freeze can outlast the lease while it waits for one.
+        Task<T> FencedCall()
+        {
+            journal.ThrowIfLost();
+            return call(intent.Key, either.Token);
+        }
     }
 }

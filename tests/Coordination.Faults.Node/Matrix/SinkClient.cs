@@ -19,6 +19,7 @@ internal sealed class SinkClient(NodeSettings settings) : IDisposable
         CancellationToken cancellationToken
     )
     {
+        var begunAt = TimeProvider.System.GetUtcNow();
         var kill =
             settings.SinkKill is { } planned
             && effectClass != "pure"
@@ -39,6 +40,7 @@ internal sealed class SinkClient(NodeSettings settings) : IDisposable
                 process = Environment.ProcessId,
                 kill = kill?.When,
                 killLog = kill?.Log,
+                begunAt,
             },
             cancellationToken
         );
