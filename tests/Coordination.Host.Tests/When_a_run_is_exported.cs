@@ -23,7 +23,8 @@ public sealed class When_a_run_is_exported(Spenders fleet) : IClassFixture<Spend
         (await fleet.DoAsync("audit list")).Out.ShouldContain($"export for replay of run {run}");
         (await fleet.TypeAsync($"runs export {run} --to {folder.FullName}")).Error.ShouldContain("It is a folder.");
         (await fleet.TypeAsync($"runs export {Guid.NewGuid()}")).ExitCode.ShouldBe(ExitCode.NotFound);
-        (await fleet.DoAsync($"runs export --unfinished --agent nobody --to {folder.FullName}")).Out.ShouldContain("Wrote 0 run(s)");
+        (await fleet.TypeAsync($"runs export --unfinished --agent nobody --to {folder.FullName}")).ExitCode.ShouldBe(ExitCode.NotFound);
+        (await fleet.DoAsync($"runs export --unfinished --to {folder.FullName}")).Out.ShouldContain("Wrote ");
         (await fleet.TypeAsync($"runs export {run} --unfinished")).Error.ShouldContain("either a RUN or --unfinished");
         (await fleet.TypeAsync("runs export --unfinished")).Error.ShouldContain("needs --to FOLDER");
         folder.Delete(recursive: true);

@@ -12,7 +12,8 @@ internal sealed class AgentErrors : ILoggerProvider, ILogger
     public IEnumerable<string> Of(IReadOnlyCollection<Guid> runs) =>
         errors
             .Where(error => runs.Contains(error.Key.RunId))
-            .OrderBy(error => error.Key)
+            .OrderBy(error => error.Key.RunId)
+            .ThenBy(error => error.Key.StepId, StringComparer.Ordinal)
             .Select(error => $"Step '{error.Key.StepId}' of run {error.Key.RunId} threw {error.Value}");
 
     public ILogger CreateLogger(string categoryName) => this;

@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Text.Json;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.EndToEnd.Tests.CommonDay;
 using Coordination.Persistence;
@@ -30,6 +32,9 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
             1L,
             TimeSpan.FromMilliseconds(50),
             Shop.Ship("2"),
+            new AgentContract<JsonElement, JsonElement>("nobody"),
+            JsonElement.Parse("{}"),
+            new RunHandle<JsonElement>(run),
             connection,
             transaction,
             context,
@@ -50,6 +55,11 @@ public sealed class A_caller_that_blocks(Shop shop) : IClassFixture<Shop>
             .Where(type => type.Name.EndsWith("Client", StringComparison.Ordinal))
             .SelectMany(type => type.GetMethods())
             .Where(method => method.Name.EndsWith("Async", StringComparison.Ordinal))
+            .Select(method =>
+                method.IsGenericMethod
+                    ? method.MakeGenericMethod([.. method.GetGenericArguments().Select(_ => typeof(JsonElement))])
+                    : method
+            )
             .ToList();
         var deadlocks = new List<string>();
 
