@@ -208,7 +208,7 @@ step() {
 check_format() {
     step tools dotnet tool restore
     step format dotnet csharpier check .
-    step scripts shellcheck release.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh
+    step scripts shellcheck release.sh bench/run.sh bench/embedded.sh tests/apt-install.sh tests/Coordination.Stored.Maker/make.sh
 }
 compile() {
     step restore dotnet restore Coordination.sln --locked-mode -p:AheadOfTime=true

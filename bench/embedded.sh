@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Measures the sample in one process on a new SQLite file, from its start to its end: with all its tickets, and with one.
+# This is the subcommand "embedded" of run.sh. It only builds and times other programs, so it needs nothing of the benchmark program.
 set -euo pipefail
 export LC_ALL=C
 root=$(cd "$(dirname "$0")/.." && pwd)
 
 usage() {
     cat <<'TEXT'
-usage: bench/embedded.sh [--rounds N] [--beside COMMIT] [--ahead]
+usage: bench/run.sh embedded [--rounds N] [--beside COMMIT] [--ahead]
 
   --rounds N        the medians are of so many; 5
   --beside COMMIT   also builds the sample of that commit, and runs both in turn
@@ -14,7 +15,7 @@ usage: bench/embedded.sh [--rounds N] [--beside COMMIT] [--ahead]
 TEXT
 }
 
-rounds=5 beside= ahead=no
+rounds=5 beside='' ahead=no
 while [ $# -gt 0 ]; do
     if [[ $1 == --rounds && ${2:-} =~ ^[1-9][0-9]*$ ]]; then rounds=$2
     elif [[ $1 == --beside && -n ${2:-} ]]; then beside=$(git -C "$root" rev-parse --verify --short "$2^{commit}")

@@ -1,10 +1,41 @@
 #!/usr/bin/env bash
-# Measures the persistence layer against hand-written code. Starts its own RabbitMQ and PostgreSQL and removes them. See bench/Coordination.Bench/README.md.
+# Builds the benchmark program and runs one of its subcommands. See bench/README.md.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 project=$root/bench/Coordination.Bench
-dotnet build "$project" -c Release --nologo -v quiet >&2
+built=$root/artifacts/bin/Coordination.Bench/release
+program=$built/Coordination.Size
+subcommand=${1:-}
+
+build() { dotnet build "$1" -c Release --nologo -v quiet >&2; }
+
+[ "$subcommand" != embedded ] || exec "$root/bench/embedded.sh" "${@:2}"
+if [[ $# -eq 0 || " $* " == *" --help "* ]]; then
+    [ -x "$program" ] || build "$project"
+    exec "$program" "$@"
+fi
+
+build "$project"
+case $subcommand in
+peers | teams | waiting | models | memory | monitor) build "$root/src/Coordination.Host" ;;
+esac
+if [ "$subcommand" = peers ]; then
+    mkdir -p "$built/others"
+    cp "$project"/Peers/others/*.{mjs,json} "$built/others/"
+    (cd "$built/others" && npm ci --no-audit --no-fund --prefer-offline) >&2
+fi
+
+case $subcommand in
+peers | teams | waiting | models | memory)
+    # As for every web application, with heaps that do not grow step by step. Hosts and workers inherit this.
+    export DOTNET_gcServer=1 DOTNET_GCDynamicAdaptationMode=0 ;;
+effects | budgets | turns | streams | telemetry | ballots | day | size | monitor)
+    if [ -z "${COORDINATION_TEST_SERVERS:-}" ] && [ -e /usr/lib/rabbitmq/bin/rabbitmq-server ] && compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; then
+        export COORDINATION_TEST_SERVERS=native
+    fi ;;
+esac
+
 BENCH_COMMIT=$(git -C "$root" rev-parse --short HEAD 2>/dev/null || true)
 [ -z "$BENCH_COMMIT" ] || git -C "$root" diff --quiet HEAD -- src bench || BENCH_COMMIT+="+changes"
 export BENCH_COMMIT
-exec "$root/artifacts/bin/Coordination.Bench/release/Coordination.Bench" "$@"
+exec "$program" "$@"

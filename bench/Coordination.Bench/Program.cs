@@ -1,99 +1,74 @@
-using Coordination.Bench;
-using Coordination.Bench.Measuring;
-using Coordination.Bench.Report;
-using Coordination.Testing;
+using Coordination.Bench.Ballots;
+using Coordination.Bench.Day;
+using Coordination.Bench.Growth;
+using Coordination.Bench.Journal;
+using Coordination.Bench.Messages;
+using Coordination.Bench.Monitor;
+using Coordination.Bench.Peers;
+using Coordination.Bench.Size;
 
-if (args is [WorkerProcess.Argument])
-    return await WorkerProcess.WorkAsync();
-if (args.Contains("--help"))
+const string Usage = """
+    usage: bench/run.sh SUBCOMMAND [options]
+
+      peers       throughput of runs, compared with Restate and DBOS
+      teams       what a team's own logins cost
+      models      the time added to steps that wait for a model
+      waiting     how late a client hears that its run has ended
+      memory      the memory of host and worker over time
+      growth      how log, statements and allocations grow with the size of a run
+      messages    messages and sagas, compared with hand-written code
+      effects     what the journal adds to an effect
+      budgets     what a budget adds to a model call; no options
+      turns       how long a small tenant waits behind a large one; no options
+      streams     how long streamed text takes from the provider to a reader; no options
+      telemetry   what telemetry costs; --libraries adds that of MassTransit and Npgsql
+      ballots     ballots of five voters, compared with one durable hop
+      day         backlogs and overload
+      size        what millions of rows cost
+      monitor     the monitor's performance budgets
+      embedded    the sample on SQLite, from start to exit
+
+    bench/run.sh SUBCOMMAND --help lists the options. bench/README.md says what each needs and how long it takes.
+    """;
+
+return await (
+    args switch
+    {
+        ["peers", .. var rest] => PeersCommand.RunAsync(Subject.Peers, rest),
+        ["teams", .. var rest] => PeersCommand.RunAsync(Subject.Teams, rest),
+        ["models", .. var rest] => PeersCommand.RunAsync(Subject.Models, rest),
+        ["waiting", .. var rest] => PeersCommand.RunAsync(Subject.Waiting, rest),
+        ["memory", .. var rest] => PeersCommand.RunAsync(Subject.Memory, rest),
+        ["growth", .. var rest] => GrowthCommand.RunAsync(rest),
+        ["messages", .. var rest] => MessagesCommand.RunAsync(rest),
+        ["effects", .. var rest] => EffectsCommand.RunAsync(rest),
+        ["budgets"] => SucceedAsync(BudgetLatency.RunAsync()),
+        ["turns"] => SucceedAsync(TenantTurns.RunAsync()),
+        ["streams"] => StreamLatency.RunAsync(),
+        ["telemetry"] => SucceedAsync(TelemetryCost.RunAsync(withLibraries: false)),
+        ["telemetry", "--libraries"] => SucceedAsync(TelemetryCost.RunAsync(withLibraries: true)),
+        ["ballots", .. var rest] => BallotsCommand.RunAsync(rest),
+        ["day", .. var rest] => DayCommand.RunAsync(rest),
+        ["size", .. var rest] => SizeCommand.RunAsync(rest),
+        ["monitor", .. var rest] => MonitorCommand.RunAsync(rest),
+
+        // The processes that the subcommands start.
+        [OurProgram.Argument] => PeersCommand.RunAsync(Subject.Peers, args),
+        [WorkerProcess.Argument] => WorkerProcess.WorkAsync(),
+        [StreamProcess.Switch, var role] => SucceedAsync(StreamProcess.ServeAsync(role)),
+        [Member.Argument, var role] => Member.RunAsync(role),
+        _ => Task.FromResult(PrintUsage(args.Contains("--help"))),
+    }
+);
+
+static async Task<int> SucceedAsync(Task work)
 {
-    Console.WriteLine(BenchOptions.Usage);
+    await work;
     return 0;
 }
 
-// Whatever libraries print is progress, too: standard output is the table's alone.
-var output = Console.Out;
-BenchOptions options;
-try
+static int PrintUsage(bool isRequested)
 {
-    options = BenchOptions.Parse(args);
-    if (options.Merge.Length > 0)
-    {
-        Show(options.Merge.Select(Results.Read).Aggregate((all, next) => all.Append(next)));
-        return 0;
-    }
-}
-catch (FormatException e)
-{
-    await Console.Error.WriteLineAsync($"{e.Message}\n\n{BenchOptions.Usage}");
-    return 2;
-}
-
-Console.SetOut(Console.Error);
-using var ending = new CancellationTokenSource();
-Console.CancelKeyPress += (_, e) =>
-{
-    // Let the servers be removed; a second Ctrl+C ends at once, and they go with the process all the same.
-    e.Cancel = !ending.IsCancellationRequested;
-    ending.Cancel();
-};
-try
-{
-    var started = TimeProvider.System.GetTimestamp();
-    if (options.Profile)
-        Environment.SetEnvironmentVariable(PostgresServer.CountStatements, "yes");
-    await Console.Error.WriteLineAsync("starting RabbitMQ and PostgreSQL");
-    await using var rabbit = await TestServers.StartDedicatedRabbitAsync(ending.Token, hostNetwork: true);
-    await using var postgres = await TestServers.StartDedicatedPostgresAsync(ending.Token, durable: true, hostNetwork: true);
-    var machine = await Machine.DescribeAsync(rabbit, postgres, ending.Token);
-    var earlier = File.Exists(options.JsonFile) ? Results.Read(options.JsonFile) : null;
-    var samples = new List<Sample>();
-    for (var round = 1; round <= options.Rounds; round++)
-    {
-        foreach (var workload in options.Workloads)
-        {
-            var able = options.Contenders.Where(name => Contenders.All[name].Workloads.Contains(workload)).ToArray();
-            // Each round starts with another contender, so that none always runs on a warmer or quieter machine.
-            var first = round - 1 + (earlier?.Rounds(workload) ?? 0);
-            for (var i = 0; i < able.Length; i++)
-            {
-                var name = able[(i + first) % able.Length];
-                await Console.Error.WriteLineAsync($"round {round}/{options.Rounds}: {workload.ToString().ToLowerInvariant()} {name}");
-                samples.AddRange(await new Trial(rabbit, postgres, options).RunAsync(name, workload, round, ending.Token));
-            }
-        }
-    }
-    var results = new Results(machine, TimeProvider.System.GetElapsedTime(started).TotalMinutes, samples);
-    if (options.JsonFile is { } file)
-        (earlier?.Append(results) ?? results).Write(file);
-    Show(results);
-    return 0;
-}
-catch (OperationCanceledException) when (ending.IsCancellationRequested)
-{
-    await Console.Error.WriteLineAsync("stopped; the servers are removed");
-    return 130;
-}
-catch (FormatException e)
-{
-    await Console.Error.WriteLineAsync(e.Message);
-    return 2;
-}
-catch (VoidResultException e)
-{
-    await Console.Error.WriteLineAsync($"VOID: {e.Message}");
-    return 1;
-}
-catch (ServerUnavailableException e)
-{
-    await Console.Error.WriteLineAsync(e.Message);
-    return 3;
-}
-
-void Show(Results results)
-{
-    var tables = Page.Render(results);
-    output.WriteLine(tables);
-    if (options.PageFile is { } page)
-        Page.Put(page, tables);
+    (isRequested ? Console.Out : Console.Error).WriteLine(Usage);
+    return isRequested ? 0 : 2;
 }

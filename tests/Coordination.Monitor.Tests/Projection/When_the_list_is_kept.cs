@@ -1,6 +1,6 @@
-using Coordination.Monitor.Bench.Api;
 using Coordination.Persistence;
 using Coordination.Testing;
+using Coordination.Testing.LargeTables;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Coordination.Size;
+using Coordination.Testing.LargeTables;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -7,7 +7,7 @@ namespace Coordination.Persistence.Tests;
 
 /// <summary>
 /// The plans of the statements as the store runs them, on tables of 200,000 rows: what reads a whole table there takes seconds on twenty million.
-/// bench/size.sh measures the times.
+/// bench/run.sh size measures the times.
 /// </summary>
 [Trait("needs", "servers"), Trait("req", "OBX-05")]
 [Trait("depends", "server-version")]
