@@ -17,6 +17,20 @@ internal sealed class Writer : IAgent<Job, Written>
         Task.FromResult(new Written(Texts.Of(Random.Shared.Next(), input.Size)));
 }
 
+/// <summary>Makes the given number of effects, one after the other.</summary>
+internal sealed class EffectUser : IAgent<Job, Written>
+{
+    public const string Type = "effect-user";
+    private static readonly EffectTool Insert = new("insert") { Scope = ["number"] };
+
+    public async Task<Written> ExecuteAsync(Job input, AgentContext context, CancellationToken cancellationToken)
+    {
+        for (var number = 1; number <= input.Size; number++)
+            await context.Effect(Insert, new { number, input.Text }, (_, _) => Task.FromResult(true));
+        return new Written(input.Text);
+    }
+}
+
 /// <summary>Answers the given number of messages. Each prompt has the whole conversation.</summary>
 internal sealed class Chat(ChatProgress progress) : IAgent<Job, Written>
 {

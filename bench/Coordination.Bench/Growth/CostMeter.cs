@@ -40,6 +40,27 @@ internal sealed class CostMeter(NpgsqlDataSource server) : IAsyncDisposable
         return new Cost(log, statements, allocated, cpu.TotalSeconds);
     }
 
+    /// <summary>Returns the log bytes of some work by the file that they change, without full-page images. Commits have the file 0.</summary>
+    public async Task<Dictionary<long, long>> LogByFileAsync(Func<Task> work)
+    {
+        await Task.Delay(Settle);
+        var from = await FlushAsync();
+        await work();
+        await Task.Delay(Settle);
+        var to = await FlushAsync();
+        await using var command = server.CreateCommand(
+            $"""
+            select coalesce(substring(block_ref from 'rel \d+/\d+/(\d+)')::int8, 0), sum(record_length - fpi_length)::int8
+            from pg_get_wal_records_info('{from}', '{to}') group by 1
+            """
+        );
+        await using var reader = await command.ExecuteReaderAsync();
+        Dictionary<long, long> bytes = [];
+        while (await reader.ReadAsync())
+            bytes[reader.GetInt64(0)] = reader.GetInt64(1);
+        return bytes;
+    }
+
     public ValueTask DisposeAsync() => server.DisposeAsync();
 
     /// <summary>Flushes the log with a commit, because pg_walinspect reads only what is flushed, and returns its position.</summary>

@@ -7,18 +7,20 @@ internal static class GrowthCommand
 {
     private const string Quick = "--quick";
 
+    private static IEnumerable<string> Names => RunShape.All.Select(shape => shape.Name).Prepend(FixedCost.Name);
+
     private static string Usage =>
         $"""
             usage: bench/run.sh growth [{Quick}] [SHAPE...]
 
               {Quick}   small sizes, which take under a minute
-              SHAPE     of {string.Join(", ", RunShape.All.Select(shape => shape.Name))} (default: all)
+              SHAPE     of {string.Join(", ", Names)} (default: all)
             """;
 
     public static async Task<int> RunAsync(string[] args)
     {
         var names = args.Where(argument => argument != Quick).ToArray();
-        if (names.Except(RunShape.All.Select(shape => shape.Name)).Any())
+        if (names.Except(Names).Any())
         {
             Console.WriteLine(Usage);
             return args.Contains("--help") ? 0 : 2;
@@ -30,7 +32,11 @@ internal static class GrowthCommand
         await using var rabbit = await TestServers.StartDedicatedRabbitAsync(CancellationToken.None, hostNetwork: true);
         await using var postgres = await TestServers.StartDedicatedPostgresAsync(CancellationToken.None, durable: true, hostNetwork: true);
         await using var meter = await CostMeter.OpenAsync(postgres.ConnectionString);
-        await using var runs = await MeasuredRuns.StartAsync(rabbit.Amqp, await postgres.NewDatabaseAsync(), meter);
+        var database = await postgres.NewDatabaseAsync();
+        await using var runs = await MeasuredRuns.StartAsync(rabbit.Amqp, database, meter);
+        if (names.Length == 0 || names.Contains(FixedCost.Name))
+            await output.WriteLineAsync(await FixedCost.MeasureAsync(runs, meter, database, args.Contains(Quick)));
+
         var table = new MarkdownTable("shape", "size>", "x>", "log kB>", "x>", "statements>", "x>", "allocated MB>", "x>", "CPU s>", "x>");
         foreach (var shape in RunShape.All.Where(shape => names.Length == 0 || names.Contains(shape.Name)))
         {
@@ -58,7 +64,8 @@ internal static class GrowthCommand
             }
         }
 
-        await output.WriteLineAsync($"{table}\nx is the ratio to the row above.");
+        if (!table.IsEmpty)
+            await output.WriteLineAsync($"{table}\nx is the ratio to the row above.");
         return 0;
     }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Bench.Growth;
 
-/// <summary>A host and a worker in this process, which talk through the broker and execute one measured run at a time.</summary>
+/// <summary>A host and a worker in this process, which talk through the broker.</summary>
 internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
@@ -24,7 +24,18 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
                 .AddRuns(runs =>
                 {
                     (runs.Concurrency, runs.MaxSteps, runs.MaxDescendants) = (Slots, MaxSize, MaxSize);
-                    foreach (var type in new[] { Writer.Type, Chat.Type, CheckpointedChat.Type, ToolUser.Type, Parent.Type, Child.Type })
+                    foreach (
+                        var type in new[]
+                        {
+                            Writer.Type,
+                            EffectUser.Type,
+                            Chat.Type,
+                            CheckpointedChat.Type,
+                            ToolUser.Type,
+                            Parent.Type,
+                            Child.Type,
+                        }
+                    )
                         runs.AgentTypes.Add(type);
                 })
         );
@@ -35,6 +46,7 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
         working.Services.AddRunClient();
         working.Services.AddSingleton<ChatProgress>();
         working.Services.AddAgent<Writer>(Writer.Type, agent => agent.Concurrency = Slots);
+        working.Services.AddAgent<EffectUser>(EffectUser.Type, agent => agent.Concurrency = Slots);
         working.Services.AddAgent<ToolUser>(ToolUser.Type, agent => agent.Concurrency = Slots);
         working.Services.AddAgent<Parent>(Parent.Type, agent => agent.Concurrency = Slots);
         working.Services.AddAgent<Child>(Child.Type, agent => agent.Concurrency = Slots);
@@ -50,12 +62,26 @@ internal sealed class MeasuredRuns(IHost host, IHost worker, CostMeter meter) : 
         return new MeasuredRuns(both[0], both[1], meter);
     }
 
-    public Task<Cost> ChainAsync(int steps, int resultLength)
+    public Task<Cost> ChainAsync(int steps, int resultLength) => MeasureAsync(Chain(steps, resultLength));
+
+    /// <summary>Keeps the given number of runs in flight, and replaces each until it has been executed <paramref name="each"/> times.</summary>
+    public Task RepeatAsync(Func<RunPlan> plan, int inFlight, int each) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, inFlight)
+                .Select(async _ =>
+                {
+                    for (var run = 0; run < each; run++)
+                        await UntilCompletedAsync(await client.SubmitAsync(plan()));
+                })
+        );
+
+    public static RunPlan Chain(int steps, int resultLength)
     {
         var builder = Plan.Named("growth").Within(Patience);
         for (var step = 1; step <= steps; step++)
             builder.Step($"s{step}", Writer.Type, new Job(resultLength, Texts.Of(step)), after: step == 1 ? [] : [$"s{step - 1}"]);
-        return MeasureAsync(builder.Build());
+        return builder.Build();
     }
 
     public Task<Cost> StepAsync(string agentType, int size) => MeasureAsync(OneStep(agentType, size));
