@@ -69,10 +69,10 @@ DECLARE
 BEGIN
     IF NOT p_writes THEN
         SELECT count(*) FILTER (WHERE f.version IS DISTINCT FROM r.version) > 0, count(*) FILTER (WHERE f.voting) > 0 FROM (SELECT p_root AS run_id UNION ALL SELECT c.run_id FROM coordination.run_child c WHERE c.root_run_id = p_root) tree
-JOIN coordination.run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id INTO p_changed, p_voting;
+JOIN coordination.whole_run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id INTO p_changed, p_voting;
         IF p_voting AND to_regclass('coordination.ballot') IS NOT NULL THEN
             p_escalated := (SELECT EXISTS (SELECT 1 FROM coordination.feed_run f JOIN coordination.feed_event o ON f.root_id = p_root AND f.voting AND o.run_id = f.run_id AND o.type = 'ballot-opened'
-JOIN coordination.ballot b ON b.ballot_id = o.ballot_id AND b.status = 'People' JOIN coordination.run r ON r.run_id = f.run_id AND r.tenant = b.tenant
+JOIN coordination.ballot b ON b.ballot_id = o.ballot_id AND b.status = 'People' JOIN coordination.whole_run r ON r.run_id = f.run_id AND r.tenant = b.tenant
 WHERE NOT EXISTS (SELECT 1 FROM coordination.feed_event e WHERE e.run_id = o.run_id AND e.step_id = o.step_id AND e.seq > o.seq
     AND e.type IN ('escalated', 'step-stopped', 'step-failed'))));
         END IF;
@@ -84,12 +84,12 @@ WHERE NOT EXISTS (SELECT 1 FROM coordination.feed_event e WHERE e.run_id = o.run
         RETURN FALSE;
     END IF;
     SELECT count(*) FILTER (WHERE f.version IS DISTINCT FROM r.version) > 0, count(*) FILTER (WHERE f.voting) > 0 FROM (SELECT p_root AS run_id UNION ALL SELECT c.run_id FROM coordination.run_child c WHERE c.root_run_id = p_root) tree
-JOIN coordination.run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id INTO p_changed, p_voting;
+JOIN coordination.whole_run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id INTO p_changed, p_voting;
     IF p_changed THEN
         INSERT INTO coordination.feed_run (run_id, root_id, version, status, voting, copied, upto, due)
 SELECT r.run_id, p_root, r.version, lower(r.status), r.steps LIKE '%"ballot-wait"%', 0, r.history_count, TRUE
 FROM (SELECT p_root AS run_id UNION ALL SELECT c.run_id FROM coordination.run_child c WHERE c.root_run_id = p_root) tree
-JOIN coordination.run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id WHERE f.version IS DISTINCT FROM r.version
+JOIN coordination.whole_run r ON r.run_id = tree.run_id LEFT JOIN coordination.feed_run f ON f.run_id = r.run_id WHERE f.version IS DISTINCT FROM r.version
 ON CONFLICT (run_id) DO UPDATE SET version = excluded.version, status = excluded.status, voting = excluded.voting, upto = excluded.upto, due = TRUE;
         IF (SELECT EXISTS (SELECT 1 FROM coordination.feed_run f JOIN coordination.run_history h ON f.root_id = p_root AND f.due AND h.run_id = f.run_id AND h.seq > f.copied AND h.seq <= f.upto AND h.type IN ('step-completed', 'step-failed', 'step-stopped') JOIN coordination.feed_step s ON s.run_id = h.run_id AND s.step_id = h.step_id)) THEN
             INSERT INTO coordination.feed_event (root_id, seq, run_id, step_id, type, at, name, text)
@@ -123,7 +123,7 @@ FROM coordination.feed_run f JOIN coordination.run_history h ON f.root_id = p_ro
  UNION ALL 
 SELECT h.run_id, h.seq, 1, h.at, h.step_id, 'question', h.at, h.attempt, 'input-wait', NULL, (CAST(h.data AS json) ->> 'question'),
     COALESCE(c.value -> 'question' ->> 'fullText', c.value -> 'question' ->> 'question'), NULL, NULL
-FROM coordination.feed_run f JOIN coordination.run_history h ON f.root_id = p_root AND f.due AND h.run_id = f.run_id AND h.seq > f.copied AND h.seq <= f.upto AND h.type = 'question-asked' JOIN coordination.run r ON r.run_id = h.run_id CROSS JOIN json_each(CAST(r.content AS json)) c
+FROM coordination.feed_run f JOIN coordination.run_history h ON f.root_id = p_root AND f.due AND h.run_id = f.run_id AND h.seq > f.copied AND h.seq <= f.upto AND h.type = 'question-asked' JOIN coordination.whole_run r ON r.run_id = h.run_id CROSS JOIN json_each(CAST(r.content AS json)) c
 WHERE c.key = h.step_id AND CAST(c.value -> 'question' ->> 'attempt' AS integer) = h.attempt
  UNION ALL 
 SELECT p.run_id, COALESCE(h.seq, p.upto + 1), -1, COALESCE(h.at, CAST('infinity' AS timestamptz)), p.step_id, 'progress', COALESCE(h.at, clock_timestamp()), p.attempt,
@@ -131,7 +131,7 @@ SELECT p.run_id, COALESCE(h.seq, p.upto + 1), -1, COALESCE(h.at, CAST('infinity'
 FROM (
     SELECT f.run_id, f.copied, f.upto, s.value ->> 'id' AS step_id, s.value ->> 'status' IN ('dispatched', 'compensating') AS running,
         CAST(s.value ->> 'attempt' AS integer) AS attempt, s.value ->> 'note' AS note, CAST(s.value ->> 'percent' AS integer) AS percent
-    FROM coordination.feed_run f JOIN coordination.run r ON f.root_id = p_root AND f.due AND r.run_id = f.run_id AND r.version = f.version
+    FROM coordination.feed_run f JOIN coordination.whole_run r ON f.root_id = p_root AND f.due AND r.run_id = f.run_id AND r.version = f.version
         AND (r.steps LIKE '%"percent":%' OR r.steps LIKE '%"note":%')
     CROSS JOIN json_array_elements(CAST(r.steps AS json)) s
     WHERE s.value -> 'wait' IS NULL AND (s.value -> 'percent' IS NOT NULL OR s.value -> 'note' IS NOT NULL)) p
@@ -154,7 +154,7 @@ FROM coordination.feed_run f WHERE f.root_id = p_root AND f.due AND f.status IN 
         INSERT INTO coordination.feed_event (root_id, seq, run_id, step_id, type, at, status, text, ballot_id)
 SELECT p_root, COALESCE((SELECT max(e.seq) FROM coordination.feed_event e WHERE e.root_id = p_root), 0) + row_number() OVER (ORDER BY o.seq), o.run_id, o.step_id, 'escalated', clock_timestamp(), 'ballot-wait', b.question, b.ballot_id
 FROM coordination.feed_run f JOIN coordination.feed_event o ON f.root_id = p_root AND f.voting AND o.run_id = f.run_id AND o.type = 'ballot-opened'
-JOIN coordination.ballot b ON b.ballot_id = o.ballot_id AND b.status = 'People' JOIN coordination.run r ON r.run_id = f.run_id AND r.tenant = b.tenant
+JOIN coordination.ballot b ON b.ballot_id = o.ballot_id AND b.status = 'People' JOIN coordination.whole_run r ON r.run_id = f.run_id AND r.tenant = b.tenant
 WHERE NOT EXISTS (SELECT 1 FROM coordination.feed_event e WHERE e.run_id = o.run_id AND e.step_id = o.step_id AND e.seq > o.seq
     AND e.type IN ('escalated', 'step-stopped', 'step-failed'));
     END IF;

@@ -29,3 +29,8 @@ CREATE TABLE coordination.__migrations_workers (
     "ProductVersion" character varying(32) NOT NULL,
     CONSTRAINT "PK___migrations_workers" PRIMARY KEY ("MigrationId")
 );
+
+CREATE TABLE coordination.pending_upgrade (
+    feature text NOT NULL,
+    CONSTRAINT pending_upgrade_pkey PRIMARY KEY (feature)
+);

@@ -99,4 +99,4 @@ CREATE TABLE coordination.monitor_secret (
 CREATE OR REPLACE VIEW coordination.monitor_run_source AS
 SELECT run_id, version AS row_version, tenant, name, lower(status) AS status, reason, requester, business_scope, accepted_at, deadline_at, ended_at,
        failed_step, steps, trace_parent
-FROM coordination.run;
+FROM coordination.whole_run;

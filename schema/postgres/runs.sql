@@ -119,6 +119,15 @@ CREATE TABLE coordination.run_scope (
     CONSTRAINT pk_run_scope PRIMARY KEY (tenant, requester, scope)
 );
 
+CREATE TABLE coordination.run_step (
+    run_id uuid NOT NULL,
+    step_id text NOT NULL,
+    "position" integer NOT NULL,
+    state text NOT NULL,
+    content text,
+    CONSTRAINT run_step_pkey PRIMARY KEY (run_id, step_id)
+);
+
 CREATE OR REPLACE VIEW coordination.coord_v1_children AS
 SELECT c.run_id, c.parent_run_id, r.parent_step_id, r.parent_call AS call, c.root_run_id, c.depth, r.tenant, r.name, lower(r.status) AS status,
        r.accepted_at, r.ended_at
@@ -129,20 +138,20 @@ SELECT run_id, seq::bigint AS id, at, type AS event, step_id, attempt, data AS d
 
 CREATE OR REPLACE VIEW coordination.coord_v1_payloads AS
 SELECT r.run_id, s.step ->> 'id' AS step_id, 'input' AS kind, NULL::text AS name, (s.step -> 'input')::text AS body
-FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'input' IS NOT NULL
+FROM coordination.whole_run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'input' IS NOT NULL
 UNION ALL
 SELECT r.run_id, s.step ->> 'id', 'undo-input', NULL, (s.step -> 'compensation' -> 'input')::text
-FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'compensation' -> 'input' IS NOT NULL
+FROM coordination.whole_run r CROSS JOIN LATERAL json_array_elements(r.plan::json -> 'steps') AS s(step) WHERE s.step -> 'compensation' -> 'input' IS NOT NULL
 UNION ALL
 SELECT r.run_id, c.key, 'output', NULL, (c.value -> 'output')::text
-FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'output' IS NOT NULL
+FROM coordination.whole_run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'output' IS NOT NULL
 UNION ALL
 SELECT r.run_id, c.key, 'answer', a.key, a.value::text
-FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c CROSS JOIN LATERAL json_each(c.value -> 'answers') AS a
+FROM coordination.whole_run r CROSS JOIN LATERAL json_each(r.content::json) AS c CROSS JOIN LATERAL json_each(c.value -> 'answers') AS a
 WHERE c.value -> 'answers' IS NOT NULL
 UNION ALL
 SELECT r.run_id, c.key, 'question', c.value -> 'question' ->> 'questionId', (c.value -> 'question')::text
-FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'question' IS NOT NULL;
+FROM coordination.whole_run r CROSS JOIN LATERAL json_each(r.content::json) AS c WHERE c.value -> 'question' IS NOT NULL;
 
 CREATE OR REPLACE VIEW coordination.coord_v1_plan_steps AS
 SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.step ->> 'agentType' AS agent_type, s.step ->> 'contract' AS contract,
@@ -174,7 +183,7 @@ SELECT r.run_id, (s.place - 1)::int AS position, s.step ->> 'id' AS step_id, s.s
        s.step ->> 'note' AS note, (s.step ->> 'completedAs')::int AS completed_as, coalesce((s.step ->> 'inDoubt')::boolean, false) AS in_doubt,
        (s.step ->> 'startedAt')::timestamptz AS started_at, (s.step ->> 'endedAt')::timestamptz AS ended_at,
        (s.step ->> 'sentAt')::timestamptz AS sent_at, (s.step ->> 'waitedMs')::bigint AS waited_ms, (s.step ->> 'workedMs')::bigint AS worked_ms
-FROM coordination.run r CROSS JOIN LATERAL (
+FROM coordination.whole_run r CROSS JOIN LATERAL (
     SELECT e.step, e.place FROM json_array_elements(r.steps::json) WITH ORDINALITY AS e(step, place)
     WHERE (SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR (
         r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people)
@@ -189,7 +198,7 @@ WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.na
 
 CREATE OR REPLACE VIEW coordination.own_question WITH (security_barrier) AS
 SELECT r.run_id, c.key AS step_id, (c.value -> 'question')::text AS body
-FROM coordination.run r CROSS JOIN LATERAL json_each(r.content::json) AS c
+FROM coordination.whole_run r CROSS JOIN LATERAL json_each(r.content::json) AS c
 WHERE r.tenant = (SELECT t.tenant FROM coordination.team t WHERE 'team-' || t.name = SESSION_USER AND t.for_people)
     AND c.value -> 'question' IS NOT NULL;
 
@@ -202,7 +211,7 @@ SELECT r.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r
            SELECT (s.step ->> 'id') || ': ' || w.what AS entry
            FROM json_array_elements(r.steps::json) WITH ORDINALITY AS s(step, place),
                 json_array_elements_text(s.step -> 'missing') WITH ORDINALITY AS w(what, place)
-           ORDER BY s.place, w.place LIMIT 100) m) END AS missing FROM coordination.run r WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0)
+           ORDER BY s.place, w.place LIMIT 100) m) END AS missing FROM coordination.whole_run r WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0)
 UNION ALL
 SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r.compensated, r.outputs, r.deadline_at, r.ended_at, NULL, r.run_id, CASE WHEN r.failed_step IS NOT NULL THEN (SELECT s.step ->> 'detail' FROM json_array_elements(r.steps::json) AS s(step) WHERE s.step ->> 'id' = r.failed_step LIMIT 1) END AS detail, r.not_compensated,
        CASE WHEN r.ended_at IS NOT NULL AND strpos(r.steps, '"missing":') > 0 THEN (SELECT json_agg(m.entry)::text FROM (
@@ -210,7 +219,18 @@ SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r
            FROM json_array_elements(r.steps::json) WITH ORDINALITY AS s(step, place),
                 json_array_elements_text(s.step -> 'missing') WITH ORDINALITY AS w(what, place)
            ORDER BY s.place, w.place LIMIT 100) m) END AS missing
-FROM coordination.run_join j JOIN coordination.run r ON r.run_id = j.joined_run_id WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0);
+FROM coordination.run_join j JOIN coordination.whole_run r ON r.run_id = j.joined_run_id WHERE ((SELECT left(CAST(SESSION_USER AS text), 5) <> 'team-') OR strpos(r.watched_by, chr(10) || SESSION_USER || chr(10)) > 0);
+
+CREATE OR REPLACE VIEW coordination.whole_run AS
+SELECT r.run_id, r.version, r.status, r.tenant, r.requester, r.business_scope, r.name, r.plan_hash, r.plan,
+       r.accepted_at, r.deadline_at, r.ended_at, r.reason, r.failed_step, r.ending, r.history_count, r.compensated, r.outputs,
+       r.transaction_id, r.hops, r.trace_parent, r.parent_call, r.parent_run_id, r.parent_step_id, r.stood_until, r.watched_by, r.not_compensated,
+       r.budgets, r.locks, r.priority, r.fairness_key, r.tree_root_id,
+       CASE WHEN substr(r.steps, 1, 1) = '{' THEN (SELECT '[' || string_agg(s.state, ',' ORDER BY s.position) || ']'
+           FROM coordination.run_step s WHERE s.run_id = r.run_id) ELSE r.steps END AS steps,
+       CASE WHEN substr(r.steps, 1, 1) = '{' THEN (SELECT '{' || string_agg(to_json(s.step_id)::text || ':' || s.content, ',' ORDER BY s.position) || '}'
+           FROM coordination.run_step s WHERE s.run_id = r.run_id) ELSE r.content END AS content
+FROM coordination.run r;
 
 CREATE OR REPLACE FUNCTION coordination.run_history_is_append_only()
  RETURNS trigger

@@ -105,7 +105,7 @@ BEGIN
                         AND (b.status <> 'Voting' OR (b.progress::json ->> 'withArbiter')::boolean))));
     END IF;
 
-    SELECT h.type = 'step-compensating' AS undoes, r.steps INTO work
+    SELECT h.type = 'step-compensating' AS undoes, COALESCE((SELECT '[' || s.state || ']' FROM coordination.run_step s WHERE s.run_id = r.run_id AND s.step_id = of_step), r.steps) AS steps INTO work
     FROM coordination.run r JOIN coordination.run_history h ON h.run_id = r.run_id
     WHERE r.run_id = of_run AND r.tenant = of_tenant AND h.step_id = of_step AND h.attempt = of_attempt AND h.type IN ('step-dispatched', 'step-compensating')
         AND NOT EXISTS (SELECT FROM coordination.ballot b WHERE b.ballot_id = of_run AND b.tenant <> of_tenant AND b.opened_at < r.accepted_at)

@@ -81,7 +81,7 @@ FROM (SELECT r.run_id, s.value ->> 'id' AS step_id, s.value ->> 'status' AS stat
                   WHEN s.value -> 'wait' ->> 'reason' IS NOT NULL THEN 'reported'
                   -- The worker's report has not arrived, or its release sends none.
                   WHEN c.held THEN 'paused' ELSE 'suspended' END AS state
-      FROM run r CROSS JOIN json_each(r.steps) AS s
+      FROM whole_run r CROSS JOIN json_each(r.steps) AS s
       LEFT JOIN step_claim c ON c.run_id = r.run_id AND c.step_id = s.value ->> 'id' AND c.attempt = s.value ->> 'attempt'
           AND c.compensating = (s.value ->> 'status' = 'compensating')
       WHERE r.ended_at IS NULL) AS steps

@@ -83,4 +83,4 @@ CREATE TABLE monitor_secret (
 CREATE VIEW monitor_run_source AS
 SELECT run_id, version AS row_version, tenant, name, lower(status) AS status, reason, requester, business_scope, accepted_at, deadline_at, ended_at,
        failed_step, steps, trace_parent
-FROM run;
+FROM whole_run;

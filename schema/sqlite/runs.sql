@@ -114,6 +114,15 @@ CREATE TABLE "run_scope" (
     CONSTRAINT "pk_run_scope" PRIMARY KEY ("tenant", "requester", "scope")
 );
 
+CREATE TABLE run_step (
+    run_id TEXT NOT NULL,
+    step_id TEXT NOT NULL,
+    position INTEGER NOT NULL,
+    state TEXT NOT NULL,
+    content TEXT,
+    PRIMARY KEY (run_id, step_id)
+);
+
 CREATE VIEW coord_v1_children AS
 SELECT c.run_id, c.parent_run_id, r.parent_step_id, r.parent_call AS call, c.root_run_id, c.depth, r.tenant, r.name, lower(r.status) AS status,
        r.accepted_at, r.ended_at
@@ -124,18 +133,18 @@ SELECT run_id, seq AS id, at, type AS event, step_id, attempt, data AS detail, m
 
 CREATE VIEW coord_v1_payloads AS
 SELECT r.run_id, s.value ->> 'id' AS step_id, 'input' AS kind, NULL AS name, s.value -> 'input' AS body
-FROM run r, json_each(r.plan, '$.steps') s WHERE s.value -> 'input' IS NOT NULL
+FROM whole_run r, json_each(r.plan, '$.steps') s WHERE s.value -> 'input' IS NOT NULL
 UNION ALL
 SELECT r.run_id, s.value ->> 'id', 'undo-input', NULL, s.value -> '$.compensation.input'
-FROM run r, json_each(r.plan, '$.steps') s WHERE s.value -> '$.compensation.input' IS NOT NULL
+FROM whole_run r, json_each(r.plan, '$.steps') s WHERE s.value -> '$.compensation.input' IS NOT NULL
 UNION ALL
-SELECT r.run_id, c.key, 'output', NULL, c.value -> 'output' FROM run r, json_each(r.content) c WHERE c.value -> 'output' IS NOT NULL
+SELECT r.run_id, c.key, 'output', NULL, c.value -> 'output' FROM whole_run r, json_each(r.content) c WHERE c.value -> 'output' IS NOT NULL
 UNION ALL
 SELECT r.run_id, c.key, 'answer', a.key, c.value -> 'answers' -> a.key
-FROM run r, json_each(r.content) c, json_each(c.value, '$.answers') a
+FROM whole_run r, json_each(r.content) c, json_each(c.value, '$.answers') a
 UNION ALL
 SELECT r.run_id, c.key, 'question', c.value ->> '$.question.questionId', c.value -> 'question'
-FROM run r, json_each(r.content) c WHERE c.value -> 'question' IS NOT NULL;
+FROM whole_run r, json_each(r.content) c WHERE c.value -> 'question' IS NOT NULL;
 
 CREATE VIEW coord_v1_plan_steps AS
 SELECT r.run_id, s.key AS position, s.value ->> 'id' AS step_id, s.value ->> 'agentType' AS agent_type, s.value ->> 'contract' AS contract,
@@ -170,7 +179,7 @@ SELECT r.run_id, s.key AS position, s.value ->> 'id' AS step_id, s.value ->> 'ag
        CAST(ROUND(unixepoch(s.value ->> 'endedAt', 'subsec') * 1000) AS INTEGER) * 1000 AS ended_at,
        CAST(ROUND(unixepoch(s.value ->> 'sentAt', 'subsec') * 1000) AS INTEGER) * 1000 AS sent_at,
        s.value ->> 'waitedMs' AS waited_ms, s.value ->> 'workedMs' AS worked_ms
-FROM run r, json_each(r.steps) s;
+FROM whole_run r, json_each(r.steps) s;
 
 CREATE VIEW own_rejection AS SELECT r.run_id, r.at, r.reason, r.problems FROM run_rejection r;
 
@@ -178,9 +187,20 @@ CREATE VIEW own_run AS
 SELECT r.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r.compensated, r.outputs, r.deadline_at, r.ended_at, r.plan_hash, NULL AS joined_run_id, CASE WHEN r.failed_step IS NOT NULL THEN (SELECT s.value ->> 'detail' FROM json_each(r.steps) s WHERE s.value ->> 'id' = r.failed_step LIMIT 1) END AS detail, r.not_compensated,
        CASE WHEN r.ended_at IS NOT NULL AND instr(r.steps, '"missing":') > 0 THEN (SELECT json_group_array(m.entry) FROM (
            SELECT (s.value ->> 'id') || ': ' || w.value AS entry FROM json_each(r.steps) s, json_each(s.value, '$.missing') w
-           ORDER BY s.key, w.key LIMIT 100) m) END AS missing FROM run r
+           ORDER BY s.key, w.key LIMIT 100) m) END AS missing FROM whole_run r
 UNION ALL
 SELECT j.run_id, r.tenant, lower(r.status) AS status, r.reason, r.failed_step, r.compensated, r.outputs, r.deadline_at, r.ended_at, NULL, r.run_id, CASE WHEN r.failed_step IS NOT NULL THEN (SELECT s.value ->> 'detail' FROM json_each(r.steps) s WHERE s.value ->> 'id' = r.failed_step LIMIT 1) END AS detail, r.not_compensated,
        CASE WHEN r.ended_at IS NOT NULL AND instr(r.steps, '"missing":') > 0 THEN (SELECT json_group_array(m.entry) FROM (
            SELECT (s.value ->> 'id') || ': ' || w.value AS entry FROM json_each(r.steps) s, json_each(s.value, '$.missing') w
-           ORDER BY s.key, w.key LIMIT 100) m) END AS missing FROM run_join j JOIN run r ON r.run_id = j.joined_run_id;
+           ORDER BY s.key, w.key LIMIT 100) m) END AS missing FROM run_join j JOIN whole_run r ON r.run_id = j.joined_run_id;
+
+CREATE VIEW whole_run AS
+SELECT r.run_id, r.version, r.status, r.tenant, r.requester, r.business_scope, r.name, r.plan_hash, r.plan,
+       r.accepted_at, r.deadline_at, r.ended_at, r.reason, r.failed_step, r.ending, r.history_count, r.compensated, r.outputs,
+       r.transaction_id, r.hops, r.trace_parent, r.parent_call, r.parent_run_id, r.parent_step_id, r.stood_until, r.watched_by, r.not_compensated,
+       r.budgets, r.locks, r.priority, r.fairness_key, r.tree_root_id,
+       CASE WHEN substr(r.steps, 1, 1) = '{' THEN (SELECT '[' || group_concat(state, ',') || ']'
+           FROM (SELECT s.state FROM run_step s WHERE s.run_id = r.run_id ORDER BY s.position)) ELSE r.steps END AS steps,
+       CASE WHEN substr(r.steps, 1, 1) = '{' THEN (SELECT '{' || group_concat(json_quote(step_id) || ':' || content, ',') || '}'
+           FROM (SELECT s.step_id, s.content FROM run_step s WHERE s.run_id = r.run_id ORDER BY s.position)) ELSE r.content END AS content
+FROM run r;

@@ -16,6 +16,8 @@ internal sealed class SqliteFeedStore(IUnitOfWorkFactory units) : FeedStore
     private static readonly string Claimed = FeedClaimsV1.Open("", "TRUE");
     private static readonly string Admit = $"{Sql.Admit} RETURNING 1";
     private static readonly string Append = Sql.Append;
+    private static readonly string Mark = OfWholeRuns(Sql.Mark);
+    private static readonly string Copy = OfWholeRuns(Sql.Copy);
 
     private readonly SqlDialect dialect = units.Dialect;
 
@@ -112,13 +114,13 @@ internal sealed class SqliteFeedStore(IUnitOfWorkFactory units) : FeedStore
         var (isChanged, isVoting) = (await work.QueryAsync(new Statement(State, root), ReadState, cancellationToken))[0];
         if (isChanged)
         {
-            await RunAsync(work, Sql.Mark, root, cancellationToken);
+            await RunAsync(work, Mark, root, cancellationToken);
             if (await RunAsync(work, Sql.HasEndedWriters, root, cancellationToken))
             {
                 await RunAsync(work, Sql.SettleTexts, root, cancellationToken);
             }
 
-            await RunAsync(work, Sql.Copy, root, cancellationToken);
+            await RunAsync(work, Copy, root, cancellationToken);
             await RunAsync(work, Sql.Copied, root, cancellationToken);
         }
 
@@ -169,4 +171,8 @@ internal sealed class SqliteFeedStore(IUnitOfWorkFactory units) : FeedStore
     private static (bool IsChanged, bool IsVoting) ReadState(DbDataReader row) => (row.GetBoolean(0), row.GetBoolean(1));
 
     private static StatementParameter Root(Guid root) => ("root", root, ColumnKind.Uuid);
+
+    /// <summary>Lets a statement read the steps of split runs, as a migration does with PostgreSQL's function.</summary>
+    private static string OfWholeRuns(string statement) =>
+        statement.Replace("JOIN run r ON", "JOIN whole_run r ON", StringComparison.Ordinal);
 }

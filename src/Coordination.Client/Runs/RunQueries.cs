@@ -266,7 +266,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             asked =
                 await ReadAsync($"body FROM {questions}", body => [Parse<InputRequired>(body)])
                 ?? await ReadAsync(
-                    $"content FROM {sql.Table("run")} WHERE content IS NOT NULL",
+                    $"content FROM {sql.Table("whole_run")} WHERE content IS NOT NULL",
                     content =>
                         [.. Parse<Dictionary<string, StoredStep>>(content).Values.Select(step => step.Question).OfType<InputRequired>()]
                 );

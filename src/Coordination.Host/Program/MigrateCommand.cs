@@ -15,13 +15,24 @@ internal static class MigrateCommand
     public static Command Build(Terminal terminal)
     {
         var check = new Option<bool>("--check") { Description = "Only list the missing migrations. Exits with code 3 if there are any." };
+        var finish = new Option<bool>("--finish")
+        {
+            Description =
+                "Also finish the upgrade: hosts then store large runs in a form that hosts of 0.3 and earlier cannot read. Replace those first.",
+        };
         var command = new Command("migrate", "Create and update the tables. The database user must be allowed to create tables.")
         {
             check,
+            finish,
         }.WithExamples(
             "coordination migrate --database \"Host=localhost;Database=coordination;Username=coordination_owner\"",
             "coordination migrate --check --json"
         );
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetValue(check) && parsed.GetValue(finish))
+                parsed.AddError("--check and --finish exclude each other.");
+        });
         Invocation.Attach(
             command,
             terminal,
@@ -40,9 +51,11 @@ internal static class MigrateCommand
                 services.AddHosted(settings);
                 await using var provider = services.BuildServiceProvider();
                 var migrator = provider.GetRequiredService<SchemaMigrator>();
-                return invocation.Arguments.GetValue(check)
-                    ? Report(invocation, await migrator.PendingAsync(cancellationToken))
-                    : await ApplyAsync(invocation, settings, migrator, cancellationToken);
+                if (invocation.Arguments.GetValue(check))
+                    return Report(invocation, await migrator.PendingAsync(cancellationToken));
+                var code = await ApplyAsync(invocation, settings, migrator, cancellationToken);
+                await FinishAsync(invocation, settings, invocation.Arguments.GetValue(finish), cancellationToken);
+                return code;
             }
         );
         return command;
@@ -95,6 +108,31 @@ internal static class MigrateCommand
                 )
         );
         return ExitCode.Ok;
+    }
+
+    /// <summary>Finishes a pending upgrade if the operator has asked for that, and otherwise says how to.</summary>
+    private static async Task FinishAsync(Invocation invocation, HostSettings settings, bool isAsked, CancellationToken cancellationToken)
+    {
+        await using var connection = new NpgsqlConnection(settings.Database!.ConnectionString);
+        await connection.OpenAsync(cancellationToken);
+        await using var command = isAsked
+            ? new NpgsqlCommand("DELETE FROM coordination.pending_upgrade RETURNING feature", connection)
+            : new NpgsqlCommand("SELECT feature FROM coordination.pending_upgrade", connection);
+        try
+        {
+            if (await command.ExecuteScalarAsync(cancellationToken) is null)
+                return;
+        }
+        catch (PostgresException error) when (!isAsked && error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            // Any role may find that nothing is to be migrated. One that cannot read this table cannot finish the upgrade either.
+            return;
+        }
+        invocation.Output.Line(
+            isAsked
+                ? "The upgrade is finished. Hosts of 0.3 and earlier must not use this database again."
+                : "When all hosts and monitors are replaced, run `coordination migrate --finish`."
+        );
     }
 
     /// <summary>Names the roles whose transactions hold locks on the tables for half a second or longer. Every role may read these two views.</summary>

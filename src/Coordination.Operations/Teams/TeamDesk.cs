@@ -58,7 +58,7 @@ internal sealed partial class TeamDesk(NpgsqlDataSource database, TeamStore stor
             await using var command = new NpgsqlCommand(
                 """
                 SELECT (SELECT count(*) FROM coordination.coord_v1_claims WHERE state = 'open' AND agent_type = ANY ($1))
-                  + (SELECT count(*) FROM coordination.run r CROSS JOIN LATERAL json_array_elements(r.steps::json) AS s(step)
+                  + (SELECT count(*) FROM coordination.whole_run r CROSS JOIN LATERAL json_array_elements(r.steps::json) AS s(step)
                      WHERE r.ended_at IS NULL AND s.step ->> 'agentType' = ANY ($1) AND s.step ->> 'status' NOT IN ('done', 'failed', 'skipped', 'cancelled', 'compensated')
                        AND NOT EXISTS (SELECT FROM coordination.coord_v1_claims c WHERE c.run_id = r.run_id AND c.step_id = s.step ->> 'id' AND c.state = 'open'))
                 """,

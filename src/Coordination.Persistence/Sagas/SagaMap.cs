@@ -49,8 +49,12 @@ internal sealed class SagaMap<TSaga>
             $"UPDATE {table} AS t SET {string.Join(", ", changing.Where(c => c.Property != "CorrelationId").Select(c => $"{c.Name} = {c.ManyValue}"))} "
             + $"FROM {{rows}} WHERE t.{Key} = r.\"{Key}\" AND t.{version.Name} = r.\"expected_version\"";
         deleteMany = $"DELETE FROM {table} AS t USING {{rows}} WHERE t.{Key} = r.\"id\" AND t.{version.Name} = r.\"expected_version\"";
-        var all = $"SELECT {string.Join(", ", columns.Select(c => c.Name))} FROM {table} WHERE {Key} IN {dialect.Keys("@ids")}";
-        Row = new KeyedRead<TSaga>(all, $"{select} {dialect.ForUpdate}".TrimEnd(), Read) { Copy = Copy };
+        var values = columns.Select(c => stored.ReadForChange is { } own && own.Property == c.Property ? own.Sql : c.Name);
+        var read = $"SELECT {string.Join(", ", values)} FROM {table} WHERE {Key}";
+        Row = new KeyedRead<TSaga>($"{read} IN {dialect.Keys("@ids")}", $"{read} = @id {dialect.ForUpdate}".TrimEnd(), Read)
+        {
+            Copy = Copy,
+        };
     }
 
     /// <summary>How a row is read in order to change it.</summary>

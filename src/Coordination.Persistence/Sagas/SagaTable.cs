@@ -9,6 +9,9 @@ namespace Coordination.Persistence;
 internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> Columns)
     where TSaga : class
 {
+    /// <summary>A write-once property that a message's handler does not always need, and the SQL that reads it instead of its column.</summary>
+    public (string Property, string Sql)? ReadForChange { get; init; }
+
     /// <summary>Derives the table from an EF Core model.</summary>
     public static SagaTable<TSaga> Of(IModel model)
     {

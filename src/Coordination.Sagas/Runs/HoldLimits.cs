@@ -18,7 +18,7 @@ internal readonly record struct HoldVerdict(DateTimeOffset? RenewedUntil, bool I
 /// </summary>
 internal sealed class HoldLimits(SqlDialect sql)
 {
-    private readonly string runs = sql.Table("run");
+    private readonly string runs = sql.Table("whole_run");
     private readonly string children = sql.Table("run_child");
     private readonly string requests = sql.Table("lock_request");
 

@@ -56,7 +56,7 @@ internal abstract class RerunReads(SqlDialect sql)
             new Statement(
                 $"""
                 SELECT status, tenant, requester, plan, steps, content, ending, business_scope, watched_by, priority, fairness_key, parent_run_id, parent_call
-                FROM {sql.Table("run")} WHERE run_id = @run
+                FROM {sql.Table("whole_run")} WHERE run_id = @run
                 """,
                 ("run", runId, ColumnKind.Uuid)
             ),
@@ -82,7 +82,7 @@ internal abstract class RerunReads(SqlDialect sql)
 
     private Task<IReadOnlyList<RelatedRun>> RelatedAsync(Guid[] family, CancellationToken cancellationToken)
     {
-        var (run, child) = (sql.Table("run"), sql.Table("run_child"));
+        var (run, child) = (sql.Table("whole_run"), sql.Table("run_child"));
         return QueryAsync(
             new Statement(
                 $"""

@@ -109,7 +109,7 @@ internal sealed class RunChains(SqlDialect sql, LoopPolicy loops)
             new Statement(
                 $"""
                 SELECT COALESCE(c.chain_id, r.run_id), COALESCE(c.requester, r.requester), c.submitter, COALESCE(c.streak, 0), r.budgets, r.steps, r.plan, {onlyPaid}
-                FROM {sql.Table("run")} r LEFT JOIN {chain} c ON c.run_id = r.run_id WHERE r.run_id = @run AND r.tenant = @tenant
+                FROM {sql.Table("whole_run")} r LEFT JOIN {chain} c ON c.run_id = r.run_id WHERE r.run_id = @run AND r.tenant = @tenant
                 """,
                 ("run", runId, ColumnKind.Uuid),
                 ("tenant", cause.Tenant, ColumnKind.Text),

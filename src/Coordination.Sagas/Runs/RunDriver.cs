@@ -16,7 +16,6 @@ public sealed class RunDriver
 {
     private const int CancelTimes = 8;
 
-    private readonly RecentPlans plans = new();
     private readonly RunLimits limits;
     private readonly RunStore store;
     private readonly RunMail mail;
@@ -151,7 +150,7 @@ public sealed class RunDriver
         // The sender must not learn that another tenant's run exists.
         if (cause.Tenant != saga.Tenant)
             throw UnknownRun(message);
-        var before = saga.Load(plans);
+        var before = await store.Steps.LoadAsync(saga, delivery);
         if (team is not null && Watchers.Refusal(team, before, saga.WatchedBy, message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
         if (message is SubmitRun { Labels.Count: > 0 } repeated && PlanHash.Of(repeated.Plan) == before.PlanHash)

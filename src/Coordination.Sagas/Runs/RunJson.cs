@@ -23,6 +23,8 @@ namespace Coordination.Sagas.Runs;
 [JsonSerializable(typeof(RunState))]
 [JsonSerializable(typeof(RunEnding))]
 [JsonSerializable(typeof(RunLocks))]
+[JsonSerializable(typeof(StepState))]
+[JsonSerializable(typeof(StepContent))]
 [JsonSerializable(typeof(ImmutableArray<StepState>))]
 [JsonSerializable(typeof(Dictionary<string, StepContent>))]
 [JsonSerializable(typeof(Dictionary<string, JsonElement>))]

@@ -134,6 +134,7 @@ internal sealed partial class RunRetention(
                 ("feed_run", "run_id"),
                 ("feed_event", "run_id"),
                 ("run_history", "run_id"),
+                ("run_step", "run_id"),
                 ("run_join", "joined_run_id"),
                 ("run_child", "run_id"),
                 ("run_rerun", "run_id"),

@@ -28,7 +28,7 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
     /// <summary>The plan as JSON.</summary>
     public string Plan { get; set; } = "";
 
-    /// <summary>The step states as JSON. Views read it, so it holds only text that this program wrote or took from short text members.</summary>
+    /// <summary>The step states as a JSON array, or an object if the run is split and <c>run_step</c> has them. Views read it, so it holds only text that this program wrote or took from short text members.</summary>
     public string Steps { get; set; } = "";
 
     /// <summary>Content from agents and people: outputs, answers and open questions. It is arbitrary JSON, so it is stored apart from the step states.</summary>
@@ -105,18 +105,26 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
 
     StatusDecision? IDecidingSaga.Decision { get; set; }
 
-    internal RunState Load(RecentPlans? plans = null)
+    /// <summary>Returns the state of a run that is not split, or that was read from <c>whole_run</c>.</summary>
+    internal RunState Load(RecentPlans? plans = null) =>
+        Load(plans?.Of(CorrelationId, Plan) ?? RecentPlans.Read(Plan), ReadSteps(Steps, Content));
+
+    internal static ImmutableArray<StepState> ReadSteps(string steps, string? content)
     {
-        var contents = Content is null ? [] : JsonSerializer.Deserialize(Content, RunJson.Default.DictionaryStringStepContent)!;
-        var steps = JsonSerializer.Deserialize(Steps, RunJson.Default.ImmutableArrayStepState);
-        return new RunState
+        var contents = content is null ? [] : JsonSerializer.Deserialize(content, RunJson.Default.DictionaryStringStepContent)!;
+        var states = JsonSerializer.Deserialize(steps, RunJson.Default.ImmutableArrayStepState);
+        return [.. states.Select(s => contents.TryGetValue(s.Id, out var own) ? own.Into(s) : s)];
+    }
+
+    internal RunState Load(RunPlan plan, ImmutableArray<StepState> steps) =>
+        new()
         {
             RunId = CorrelationId,
-            Plan = plans?.Of(CorrelationId, Plan) ?? RecentPlans.Read(Plan),
+            Plan = plan,
             PlanHash = PlanHash,
             Requester = Requester,
             Status = Enum.Parse<RunStatus>(Status),
-            Steps = [.. steps.Select(s => contents.TryGetValue(s.Id, out var content) ? content.Into(s) : s)],
+            Steps = steps,
             StartedAt = AcceptedAt,
             DeadlineAt = DeadlineAt,
             StoodUntil = StoodUntil,
@@ -127,12 +135,25 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
             HistoryCount = HistoryCount,
             Locks = Locks is null ? null : JsonSerializer.Deserialize(Locks, RunJson.Default.RunLocks),
         };
+
+    /// <summary>Stores the whole run in this row, except the status.</summary>
+    internal void Store(RunState state)
+    {
+        StoreWithoutSteps(state, isRefusal: false);
+        StoreSteps(state.Steps);
     }
 
-    /// <summary>Stores everything but the status, which it leaves to the state machine.</summary>
-    internal void Store(RunState state, bool isRefusal = false)
+    internal void StoreSteps(ImmutableArray<StepState> steps)
     {
-        if (Plan.Length == 0)
+        var contents = steps.Where(StepContent.Has).ToDictionary(s => s.Id, StepContent.Of, StringComparer.Ordinal);
+        Steps = JsonSerializer.Serialize(steps, RunJson.Default.ImmutableArrayStepState);
+        Content = contents.Count == 0 ? null : JsonSerializer.Serialize(contents, RunJson.Default.DictionaryStringStepContent);
+    }
+
+    /// <summary>Stores everything but the steps and the status, which it leaves to <see cref="StepRows"/> and the state machine.</summary>
+    internal void StoreWithoutSteps(RunState state, bool isRefusal)
+    {
+        if (Steps.Length == 0)
         {
             Name = state.Plan.Name;
             PlanHash = state.PlanHash;
@@ -143,11 +164,8 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
         }
         DeadlineAt = state.DeadlineAt;
         StoodUntil = state.StoodUntil;
-        var contents = state.Steps.Where(StepContent.Has).ToDictionary(s => s.Id, StepContent.Of, StringComparer.Ordinal);
         var undone = CompensatedWork.Of(state);
         ((IDecidingSaga)this).Decision = new StatusDecision(state.Status.ToString(), isRefusal);
-        Steps = JsonSerializer.Serialize(state.Steps, RunJson.Default.ImmutableArrayStepState);
-        Content = contents.Count == 0 ? null : JsonSerializer.Serialize(contents, RunJson.Default.DictionaryStringStepContent);
         EndedAt = state.EndedAt;
         Reason = state.Reason;
         FailedStep = state.FailedStep;

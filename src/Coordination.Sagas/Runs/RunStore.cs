@@ -9,6 +9,7 @@ namespace Coordination.Sagas.Runs;
 /// <summary>The tables beside the run's row: history, business scopes, refusals, and the agent types a plan may name.</summary>
 internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumerable<string>> localAgentTypes)
 {
+    public StepRows Steps { get; } = new(sql);
     public RunChains Chains { get; } = new(sql, options.Loops);
     public LockStore Locks { get; } = LockStore.Of(sql);
     public HoldLimits HoldLimits { get; } = new(sql);
@@ -133,37 +134,40 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                 ("most", RunLimits.MostDescendants, ColumnKind.Int32)
             ),
             row =>
-            {
-                var status = Enum.Parse<RunStatus>(row.GetString(0));
-                var (isAtWork, mayCallMore, agentType) = ParentRun.Of(
-                    asked.StepId,
-                    status,
-                    row.GetString(4),
-                    row.IsDBNull(5) ? null : row.GetString(5)
-                );
-                return new ParentRun
-                {
-                    Status = status,
-                    DeadlineAt = sql.ReadTime(row, 1),
-                    Root = sql.ReadGuid(row, 2),
-                    Depth = row.GetInt32(3),
-                    Descendants = (int)row.GetInt64(7),
-                    AgentType = agentType,
-                    WatchedBy = row.IsDBNull(6) ? null : row.GetString(6),
-                    Priority = row.IsDBNull(8) ? null : row.GetString(8),
-                    FairnessKey = row.IsDBNull(9) ? null : row.GetString(9),
-                    // A run that no step awaits is no part of the holder's work.
-                    Holder =
-                        row.IsDBNull(10) || asked.Call is null
-                            ? null
-                            : ParentRun.HolderOf(asked.StepId, row.GetString(4), row.GetString(10)),
-                    IsAtWork = isAtWork,
-                    MayCallMore = mayCallMore,
-                };
-            },
+                (
+                    Run: new ParentRun
+                    {
+                        Status = Enum.Parse<RunStatus>(row.GetString(0)),
+                        DeadlineAt = sql.ReadTime(row, 1),
+                        Root = sql.ReadGuid(row, 2),
+                        Depth = row.GetInt32(3),
+                        Descendants = (int)row.GetInt64(7),
+                        WatchedBy = row.IsDBNull(6) ? null : row.GetString(6),
+                        Priority = row.IsDBNull(8) ? null : row.GetString(8),
+                        FairnessKey = row.IsDBNull(9) ? null : row.GetString(9),
+                        IsAtWork = false,
+                        MayCallMore = false,
+                    },
+                    Steps: row.GetString(4),
+                    Content: row.IsDBNull(5) ? null : row.GetString(5),
+                    Locks: row.IsDBNull(10) ? null : row.GetString(10)
+                ),
             cancellationToken
         );
-        return found.Count == 0 ? null : found[0];
+        if (found is not [var (parent, steps, content, locks)])
+            return null;
+        // Only a statement after the lock sees the steps of a commit that the lock has waited for.
+        if (StepRows.IsSplit(steps))
+            (steps, content) = await StepRows.ReadOneAsync(work, asked.RunId, asked.StepId, cancellationToken);
+        var (isAtWork, mayCallMore, agentType) = ParentRun.Of(asked.StepId, parent.Status, steps, content);
+        return parent with
+        {
+            IsAtWork = isAtWork,
+            MayCallMore = mayCallMore,
+            AgentType = agentType,
+            // A run that no step awaits is no part of the holder's work.
+            Holder = locks is null || asked.Call is null ? null : ParentRun.HolderOf(asked.StepId, steps, locks),
+        };
     }
 
     /// <summary>
@@ -255,7 +259,7 @@ internal sealed class RunStore(SqlDialect sql, RunsOptions options, Func<IEnumer
                     JOIN {run} r ON r.run_id = c.run_id WHERE r.parent_call IS NOT NULL AND p.ending IS NULL)
                 SELECT b.called_run_id, r.run_id, r.parent_step_id, r.ended_at, r.ending, r.history_count,
                   CASE WHEN {hasPivot} THEN r.plan END, CASE WHEN {hasPivot} THEN r.steps END
-                FROM below b JOIN {run} r ON r.run_id = b.run_id
+                FROM below b JOIN {sql.Table("whole_run")} r ON r.run_id = b.run_id
                 """,
                 id
             ),

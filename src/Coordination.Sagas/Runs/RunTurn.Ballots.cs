@@ -245,5 +245,5 @@ internal sealed partial class RunTurn
 
     /// <summary>Whether the step was generated for one of several agents. Its failure alone does not make the run partial.</summary>
     private bool IsOneOfSeveral(StepState step) =>
-        plan.Values.Any(p => SeveralAgents.AreAsked(p) && (p.DependsOn?.Contains(step.Id, StringComparer.Ordinal) ?? false));
+        run.Plan.Steps.Any(p => SeveralAgents.AreAsked(p) && (p.DependsOn?.Contains(step.Id, StringComparer.Ordinal) ?? false));
 }

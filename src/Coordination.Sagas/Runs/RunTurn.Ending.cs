@@ -341,7 +341,7 @@ internal sealed partial class RunTurn
     private bool IsWithdrawn(StepState step) => context.Withdrawn.Contains((step.Id, step.Attempt));
 
     private int UndoBytes(string id, CompensationPlan undo) =>
-        JsonSize.AsSent(undo.Input ?? StepInput.Resolve(plan[id], Outputs()).Input)
+        JsonSize.AsSent(undo.Input ?? Input(id).Input)
         + JsonSize.AsSent(At(id).Output)
         + (At(id).Records?.Sum(record => JsonSize.AsSent(record.Value.Value) + (4 * record.Key.Length)) ?? 0);
 

@@ -179,7 +179,7 @@ internal sealed partial class RunTurn
         return Update(id, _ => sent with { LookBy = WithinStartLimit(sent, FirstPoll(timeout)) });
     }
 
-    private StepInputResult Input(string id) => StepInput.Resolve(plan[id], Outputs());
+    private StepInputResult Input(string id) => StepInput.Resolve(plan[id], SourcesOf(id));
 
     private RunAction.Dispatch Command(StepState step, JsonElement input)
     {
@@ -214,17 +214,30 @@ internal sealed partial class RunTurn
         Earlier(context.Now + timeout + context.Limits.QueueAllowance, context.Now + context.Limits.LookAgain);
 
     private bool IsMovable(StepState step) =>
-        step is { Status: StepStatus.Pending, IsWaitingForLocks: false }
-        && (
-            BlockedBy(step) is not null
-            || DependenciesOf(step).All(d => d.Status == StepStatus.Done || (IsAskedOfSeveral(step.Id) && d.EndedAt is not null))
-        );
+        step is { Status: StepStatus.Pending, IsWaitingForLocks: false } && (BlockedBy(step) is not null || AwaitedBy(step) is null);
+
+    private StepState? AwaitedBy(StepState step) =>
+        IsAskedOfSeveral(step.Id)
+            ? FirstDependency(step, static d => d is { Status: not StepStatus.Done, EndedAt: null })
+            : FirstDependency(step, static d => d.Status is not StepStatus.Done);
 
     // A step with several agents continues without those that failed. It is skipped only if all of them were skipped.
     private StepState? BlockedBy(StepState step) =>
-        IsAskedOfSeveral(step.Id) && DependenciesOf(step).Any(d => d.Status is not StepStatus.Skipped)
+        IsAskedOfSeveral(step.Id) && FirstDependency(step, static d => d.Status is not StepStatus.Skipped) is not null
             ? null
-            : DependenciesOf(step).FirstOrDefault(d => d.Status is StepStatus.Failed or StepStatus.Skipped or StepStatus.Cancelled);
+            : FirstDependency(step, static d => d.Status is StepStatus.Failed or StepStatus.Skipped or StepStatus.Cancelled);
+
+    // Every decision calls this for every pending step, so it allocates nothing.
+    private StepState? FirstDependency(StepState step, Func<StepState, bool> matches)
+    {
+        var ids = plan[step.Id].DependsOn;
+        for (var i = 0; ids is not null && i < ids.Count; i++)
+        {
+            if (matches(At(ids[i])))
+                return At(ids[i]);
+        }
+        return null;
+    }
 
     private IEnumerable<StepState> DependenciesOf(StepState step) => (plan[step.Id].DependsOn ?? []).Select(id => At(id));
 

@@ -9,10 +9,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
 {
     private readonly List<RunAction> actions = [];
     private readonly List<StepTransition> stepTransitions = [];
-    private readonly Dictionary<string, PlanStep> plan = state.Plan.Steps.ToDictionary(s => s.Id, StringComparer.Ordinal);
-    private readonly Dictionary<string, int> index = state
-        .Steps.Select((s, i) => (s.Id, i))
-        .ToDictionary(s => s.Id, s => s.i, StringComparer.Ordinal);
+    private readonly PlanIndex plan = PlanIndex.Of(state.Plan);
     private RunState run = state;
     private RunTimer? fired;
     private (string StepId, long Waited, long Worked)? times;
@@ -233,7 +230,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
 
     private void Refuse(string reason, string detail) => (refusal, refusalDetail) = (reason, detail);
 
-    private StepState At(string id) => run.Steps[index[id]];
+    private StepState At(string id) => run.Steps[plan.PositionOf(id)];
 
     private StepState Update(string id, Func<StepState, StepState> change)
     {
@@ -248,12 +245,21 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             changed = changed with { ResumesAt = null };
         if (changed.Carried is not null && HasWithdrawnQuestion(changed))
             changed = changed with { Carried = null, Question = null };
-        run = run with { Steps = run.Steps.SetItem(index[id], changed) };
+        run = run with { Steps = run.Steps.SetItem(plan.PositionOf(id), changed) };
         return changed;
     }
 
-    private Dictionary<string, JsonElement> Outputs() =>
-        run.Steps.Where(s => s.Output is not null).ToDictionary(s => s.Id, s => s.Output!.Value, StringComparer.Ordinal);
+    /// <summary>Returns the outputs that the step's input is taken from.</summary>
+    private Dictionary<string, JsonElement> SourcesOf(string id)
+    {
+        var outputs = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
+        foreach (var source in plan[id].InputFrom?.Values ?? [])
+        {
+            if (run.Find(StepInput.Split(source).StepId) is { Output: { } output } step)
+                outputs[step.Id] = output;
+        }
+        return outputs;
+    }
 
     private int StoredBytes => run.Steps.Sum(s => s.StoredBytes);
 }

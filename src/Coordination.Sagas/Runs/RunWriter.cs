@@ -41,7 +41,8 @@ internal sealed class RunWriter(
             foreach (var child in children)
                 mail.StopChild(work, saga, cause, child, stop.Force);
         }
-        saga.Store(next, isRefusal: decision.Refusal is not null);
+        saga.StoreWithoutSteps(next, isRefusal: decision.Refusal is not null);
+        await store.Steps.StoreAsync(saga, before, next, delivery);
         foreach (var (stepId, from, to) in decision.StepTransitions.Where(transition => !transition.IsDeclared))
             logger.UndeclaredTransition($"Step {stepId} of run", next.RunId, $"{from}", $"{to}", $"message {cause.MessageId}");
         foreach (var open in decision.Actions.OfType<RunAction.OpenBallot>())

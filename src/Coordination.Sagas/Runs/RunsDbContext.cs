@@ -36,7 +36,11 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
     ];
 
     /// <summary>Describes the saga's table as the model defines it.</summary>
-    internal static SagaTable<RunSaga> Table => SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged);
+    internal static SagaTable<RunSaga> Table =>
+        SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged) with
+        {
+            ReadForChange = (nameof(RunSaga.Plan), StepRows.PlanUnlessSplit),
+        };
 
     protected override void DefineModel(ModelBuilder model)
     {

@@ -45,7 +45,7 @@ internal sealed record WaitingStep(Guid RunId, string RunName, string StepId, st
                             UNION ALL SELECT ended_at FROM coord_v1_children c WHERE c.parent_run_id = r.run_id)) AS last_arrival,
                        s.value ->> 'questionId' AS question_id,
                        CAST(unixepoch(s.value ->> 'waitEndsAt', 'subsec') * 1000000 AS INTEGER) AS ends_at, s.value ->> 'ballotId' AS ballot_id
-                FROM run r CROSS JOIN json_each(r.steps) AS s
+                FROM whole_run r CROSS JOIN json_each(r.steps) AS s
                 WHERE s.value ->> 'waitingOn' <> 'earlier steps'
                 ORDER BY r.accepted_at, s.key
                 """

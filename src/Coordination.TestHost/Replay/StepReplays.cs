@@ -51,7 +51,7 @@ internal sealed class StepReplays(IServiceProvider services, Reads reads, IReadO
         var runs = await reads.QueryAsync(
             $"""
             SELECT r.run_id, r.steps, (SELECT count(*) FROM coordination.effect_journal j WHERE j.run_id = r.run_id) AS records
-            FROM coordination.run r ORDER BY r.run_id
+            FROM coordination.whole_run r ORDER BY r.run_id
             """,
             row => (Id: row.Id("run_id"), State: (row.Text("steps"), row.Long("records"))),
             cancellationToken

@@ -27,6 +27,7 @@ internal static partial class Clock
         "run.ending",
         "run.locks",
         "run.steps",
+        "run_step.state",
         "step_claim.envelope",
     ];
 

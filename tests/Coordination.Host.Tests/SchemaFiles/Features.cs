@@ -20,12 +20,12 @@ internal static class Features
         ["locks"] = "lock_* fencing_token shared_record record_check record_put record_read coord_v1_locks coord_v1_records",
         ["mailbox"] = "run_message message_*",
         ["messaging"] = "*inbox* outbox redelivery coord_v1_outbox coord_v1_timers",
-        ["migrations"] = "__migrations_*",
+        ["migrations"] = "__migrations_* pending_upgrade",
         ["monitor"] = "monitor_count monitor_figure* monitor_projection monitor_run* monitor_secret",
         ["notifications"] = "monitor_matter monitor_notice monitor_turn",
         ["registry"] = "agent_* contract_* monitor_usage* coord_v1_agents coord_v1_agent_contracts coord_v1_agent_types",
         ["runs"] =
-            "run run_child run_history* run_join run_label run_rejection run_rerun run_scope own_child_run own_question own_rejection own_run "
+            "run run_child run_history* run_join run_label run_rejection run_rerun run_scope run_step whole_run own_child_run own_question own_rejection own_run "
             + "coord_v1_children coord_v1_history coord_v1_payloads coord_v1_plan_steps coord_v1_rejections coord_v1_runs coord_v1_steps",
         ["schedules"] = "schedule",
         ["stops"] = "fleet_stop coord_v1_stops",

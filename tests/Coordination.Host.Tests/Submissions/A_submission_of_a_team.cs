@@ -57,6 +57,37 @@ public sealed class A_submission_of_a_team(Street street)
         (await owner.ReadAsync($"SELECT label FROM coordination.run_label WHERE run_id = '{run}'")).ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task Of_a_large_plan_is_split_and_executed_by_another_team()
+    {
+        var plan = Plan.Named("large");
+        for (var n = 0; n < 80; n++)
+            plan = plan.Step($"pay{n}", "red-work", new Street.Parcel(n));
+
+        var run = await street.Shop.SubmitAsync(plan, cancellationToken: Cancel);
+
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Outputs.Count.ShouldBe(80);
+        await using var owner = NpgsqlDataSource.Create(street.Owner);
+        (await owner.ReadAsync($"SELECT step_id FROM coordination.run_step WHERE run_id = '{run}'")).Count.ShouldBe(80);
+        (await TypeAsync("runs", "show", $"{run}", "--json")).Json.GetProperty("steps").GetArrayLength().ShouldBe(80);
+    }
+
+    [Fact]
+    public async Task Is_not_disturbed_by_a_pending_upgrade_which_only_migrate_finish_ends()
+    {
+        await using var owner = NpgsqlDataSource.Create(street.Owner);
+        await owner.ReadAsync("INSERT INTO coordination.pending_upgrade VALUES ('split-runs')");
+
+        (await TypeAsync("migrate")).Out.ShouldContain("run `coordination migrate --finish`");
+        var run = await street.Shop.SubmitAsync(
+            Plan.Named("small").Step("pay", "red-work", new Street.Parcel(5)),
+            cancellationToken: Cancel
+        );
+        (await street.Shop.WaitAsync(run, Street.Patience, Cancel)).Status.ShouldBe(RunInfo.Completed);
+        (await TypeAsync("migrate", "--finish")).Out.ShouldContain("The upgrade is finished");
+        (await TypeAsync("migrate")).Out.ShouldNotContain("--finish");
+    }
+
     private async Task<Typed> TypeAsync(params string[] words)
     {
         var typed = await Typed.RunAsync([.. words, "--database", street.Owner]);

@@ -47,7 +47,7 @@ internal static class RerunLinkReads
         var steps = source?.FromStep is null
             ? []
             : await reads.QueryAsync(
-                $"SELECT steps FROM coordination.run WHERE run_id = {runId}",
+                $"SELECT steps FROM coordination.whole_run WHERE run_id = {runId}",
                 row => JsonSerializer.Deserialize(row.Text("steps"), RunJson.Default.ImmutableArrayStepState),
                 cancellationToken
             );

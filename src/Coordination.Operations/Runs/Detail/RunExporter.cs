@@ -133,7 +133,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
     private async Task<RunState> StateAsync(Guid runId, CancellationToken cancellationToken) =>
         await reads.FindAsync(
-            $"SELECT plan, steps, content, status FROM coordination.run WHERE run_id = {runId}",
+            $"SELECT plan, steps, content, status FROM coordination.whole_run WHERE run_id = {runId}",
             row =>
                 new RunSaga
                 {

@@ -42,7 +42,7 @@ internal sealed class RunValueReads(Reads reads)
     {
         var runId = file.Run.RunId;
         var stored = await reads.QueryAsync(
-            $"SELECT plan, content FROM coordination.run WHERE run_id = {runId}",
+            $"SELECT plan, content FROM coordination.whole_run WHERE run_id = {runId}",
             row => (JsonSerializer.Deserialize(row.Text("plan"), RunJson.Default.RunPlan)!, StoredContent.Parse(row.TextOrNull("content"))),
             cancellationToken
         );

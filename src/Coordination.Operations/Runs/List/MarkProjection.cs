@@ -63,7 +63,7 @@ internal sealed class MarkProjection(IQueries link, ProjectionReads sources)
     private async Task<IEnumerable<string>> BlankAsync(Guid runId, string[] steps, CancellationToken cancellationToken)
     {
         var content = await link.QueryAsync(
-            $"SELECT content FROM coordination.run WHERE run_id = {runId}",
+            $"SELECT content FROM coordination.whole_run WHERE run_id = {runId}",
             row => StoredContent.Parse(row.TextOrNull("content")),
             cancellationToken
         );
