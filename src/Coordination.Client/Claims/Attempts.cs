@@ -182,7 +182,7 @@ internal sealed partial class Attempts(IUnitOfWorkFactory units, Func<IEnumerabl
                         )
                     ),
                     ("message", JsonSerializer.SerializeToUtf8Bytes(message), ColumnKind.Bytes),
-                    ("envelope", JsonSerializer.Serialize(envelope, StoredCommand.Json), ColumnKind.Text),
+                    ("envelope", StoredCommand.Write(envelope), ColumnKind.Text),
                     .. lane.IsOrdinary ? [] : lane.Parameters,
                 ]
             )

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Persistence;
 
 namespace Coordination.Client;
@@ -117,7 +116,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
                 ("tenant", claim.Envelope.Tenant, ColumnKind.Text),
                 ("needs_contract", needsContract, ColumnKind.Text),
                 ("message", StoredCommand.Write(claim.Command), ColumnKind.Bytes),
-                ("envelope", JsonSerializer.Serialize(claim.Envelope, StoredCommand.Json), ColumnKind.Text),
+                ("envelope", StoredCommand.Write(claim.Envelope), ColumnKind.Text),
                 .. Lane.Of(claim.Command, claim.Envelope.Tenant).Parameters,
                 .. more,
             ]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Client;
@@ -40,6 +41,17 @@ internal sealed record StoredCommand
     };
 
     public static byte[] Write(StepCommand command) => JsonSerializer.SerializeToUtf8Bytes(Of(command), Json);
+
+    /// <summary>Leaves out the command's sender and cause, which every reply replaces. All releases require the sender's members.</summary>
+    public static string Write(Envelope envelope) =>
+        JsonSerializer.Serialize(envelope with { CausationId = null, Sender = NoSender }, Json);
+
+    private static readonly Sender NoSender = new()
+    {
+        Type = "",
+        Instance = "",
+        Build = "",
+    };
 
     public static StepCommand Read(ReadOnlySpan<byte> stored) => JsonSerializer.Deserialize<StoredCommand>(stored, Json)!.Command;
 

@@ -671,3 +671,59 @@ DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc,
 
 INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
 VALUES ('20261231020000_CostAccuracy', '10.0.15');
+
+SELECT set_config('lock_timeout', '5s', TRUE);
+CREATE FUNCTION coordination.shorten_meta() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    IF NEW.due_at > NEW.created_at AND octet_length(NEW.meta) <= 2000 AND starts_with(NEW.meta, '{"headers":{"coord-contract":"') THEN
+        NEW.meta := replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(NEW.meta,
+            '{"headers":{"coord-contract":"', chr(1)),
+            '","coord-minor":"', chr(2)),
+            '","coord-transaction-id":"', chr(3)),
+            '","coord-sender-type":"', chr(4)),
+            '","coord-sender-instance":"', chr(5)),
+            '","coord-sender-build":"', chr(6)),
+            '","coord-sent-at":"', chr(7)),
+            '","coord-hops":"', chr(8)),
+            '","coord-tenant":"', chr(11)),
+            '","coord-causation-id":"', chr(12)),
+            '","coord-run-id":"', chr(14)),
+            '","coord-step-id":"', chr(15)),
+            '","coord-attempt":"', chr(16)),
+            '","coord-deadline":"', chr(17)),
+            '"},"correlationId":"', chr(18)),
+            '","initiatorId":"', chr(19)),
+            coalesce(NEW.group_id::text, ''), chr(20));
+    END IF;
+    RETURN NEW;
+END $$;
+CREATE FUNCTION coordination.restore_meta() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    IF octet_length(NEW.meta) <= 2000 AND starts_with(NEW.meta, chr(1)) THEN
+        NEW.meta := replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(replace(NEW.meta,
+            chr(1), '{"headers":{"coord-contract":"'),
+            chr(2), '","coord-minor":"'),
+            chr(3), '","coord-transaction-id":"'),
+            chr(4), '","coord-sender-type":"'),
+            chr(5), '","coord-sender-instance":"'),
+            chr(6), '","coord-sender-build":"'),
+            chr(7), '","coord-sent-at":"'),
+            chr(8), '","coord-hops":"'),
+            chr(11), '","coord-tenant":"'),
+            chr(12), '","coord-causation-id":"'),
+            chr(14), '","coord-run-id":"'),
+            chr(15), '","coord-step-id":"'),
+            chr(16), '","coord-attempt":"'),
+            chr(17), '","coord-deadline":"'),
+            chr(18), '"},"correlationId":"'),
+            chr(19), '","initiatorId":"'),
+            chr(20), coalesce(NEW.group_id::text, ''));
+    END IF;
+    RETURN NEW;
+END $$;
+CREATE TRIGGER dead_letter_restore_meta BEFORE INSERT ON coordination.dead_letter FOR EACH ROW EXECUTE FUNCTION coordination.restore_meta();
+CREATE TRIGGER outbox_restore_meta BEFORE UPDATE ON coordination.outbox FOR EACH ROW EXECUTE FUNCTION coordination.restore_meta();
+CREATE TRIGGER outbox_shorten_meta BEFORE INSERT ON coordination.outbox FOR EACH ROW EXECUTE FUNCTION coordination.shorten_meta();
+
+INSERT INTO coordination.__migrations_messaging ("MigrationId", "ProductVersion")
+VALUES ('20261231083000_ShortMeta', '10.0.15');
