@@ -330,10 +330,15 @@ public sealed partial class RunClient
         RunPlan plan,
         StepCaller step,
         string call,
+        RunInfo? known,
         bool mayBeThere,
         bool keepsStoredPlan,
         CancellationToken cancellationToken
-    ) => submissions.CallAsync(runId, plan, step, call, mayBeThere, keepsStoredPlan, cancellationToken);
+    ) => submissions.CallAsync(runId, plan, step, call, known, mayBeThere, keepsStoredPlan, cancellationToken);
+
+    /// <inheritdoc cref="RunQueries.SubmittedAsync"/>
+    internal Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
+        queries.SubmittedAsync(runIds, cancellationToken);
 
     /// <summary>Waits for the run to end. Returns null on timeout, or if its submission is a dead letter that needs an operator.</summary>
     internal Task<RunInfo?> EndAsync(Guid runId, TimeSpan atMost, CancellationToken cancellationToken) =>

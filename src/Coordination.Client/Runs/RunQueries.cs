@@ -8,6 +8,8 @@ namespace Coordination.Client;
 /// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
+    private const string RejectionColumns = "'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL";
+
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
         + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
@@ -25,14 +27,30 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT 'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL FROM {rejections} j
-                  WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)
+                UNION ALL SELECT {RejectionColumns} FROM {Rejected}
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
             ),
             Read,
             cancellationToken
         );
+
+    /// <summary>Returns those of the given runs that were accepted or rejected. A run can have several rejections.</summary>
+    public Task<IReadOnlyList<RunInfo>> SubmittedAsync(Guid[] runIds, CancellationToken cancellationToken) =>
+        QueryAsync(
+            new Statement(
+                $"""
+                SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")}
+                UNION ALL SELECT {RejectionColumns} FROM {Rejected}
+                """,
+                ("runs", runIds, ColumnKind.Uuid)
+            ),
+            Read,
+            cancellationToken
+        );
+
+    private string Rejected =>
+        $"{rejections} j WHERE {sql.AnyOf("run_id", "@runs")} AND NOT EXISTS (SELECT 1 FROM {runs} r WHERE r.run_id = j.run_id)";
 
     private async Task<IReadOnlyList<T>> QueryAsync<T>(Statement query, Func<DbDataReader, T> read, CancellationToken cancellationToken)
     {

@@ -101,7 +101,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
     }
 
     /// <summary>Resolves the run's stored outputs, the smallest first, up to the size limit. As in the terminal event, the rest are omitted.</summary>
-    private async Task<RunInfo> WholeAsync(RunInfo run, CancellationToken cancellationToken)
+    public async Task<RunInfo> WholeAsync(RunInfo run, CancellationToken cancellationToken)
     {
         if (!run.HasReferences)
         {

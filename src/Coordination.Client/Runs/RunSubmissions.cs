@@ -127,12 +127,18 @@ internal sealed class RunSubmissions(
         RunPlan plan,
         StepCaller step,
         string call,
+        RunInfo? known,
         bool mayBeThere,
         bool keepsStoredPlan,
         CancellationToken cancellationToken
     )
     {
         Check(plan);
+        if (known is not null)
+        {
+            return known.IsTerminal ? await results.WholeAsync(known, cancellationToken) : null;
+        }
+
         var submission = LightSubmission.Of(
             new SubmitRun
             {

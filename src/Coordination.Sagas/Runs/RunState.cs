@@ -299,7 +299,7 @@ public sealed record StepState
     [JsonInclude]
     internal DateTimeOffset? BudgetHeldUntil { get; init; }
 
-    /// <summary>When the run polls its ballot request. In runs of earlier releases it also applies to commands.</summary>
+    /// <summary>When the run polls its ballot request, or an attempt that has been suspended. In runs of earlier releases it applies to all commands.</summary>
     public DateTimeOffset? LookAt { get; init; }
 
     /// <summary>When the run polls the current command at the latest. It stays set after the step ends, until the next poll.</summary>

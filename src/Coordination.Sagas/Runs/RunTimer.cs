@@ -17,7 +17,7 @@ public enum RunTimerKind
     /// <summary>The time running steps may take to stop.</summary>
     Stop,
 
-    /// <summary>The poll of one attempt, in runs that began before <see cref="Look"/> existed.</summary>
+    /// <summary>The poll of one attempt that has been suspended, or whose run began before <see cref="Look"/> existed.</summary>
     Timeout,
 
     /// <summary>The backoff before the next attempt.</summary>

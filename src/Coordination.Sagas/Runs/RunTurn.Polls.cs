@@ -1,10 +1,14 @@
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
 
 namespace Coordination.Sagas.Runs;
 
 // Polls of attempts whose result has not arrived.
 internal sealed partial class RunTurn
 {
+    /// <summary>Half the default retention of closed claims, from which a run learns how long stops have paused its child runs.</summary>
+    private static readonly TimeSpan SuspendedPollInterval = TimeSpan.FromHours(12);
+
     /// <summary>
     /// Polls an attempt without a result. Waiting for a worker is not a failure, and a worker enforces the timeout of what it claims, so the run checks only for a lost
     /// command or result. For external workers, which do not claim commands, the run enforces the timeout itself.
@@ -18,6 +22,10 @@ internal sealed partial class RunTurn
             case AttemptState.Queued:
                 actions.Add(new RunAction.Leave(compensating ? CompensateCommand(step) : Command(step, Input(step.Id).Input!.Value)));
                 LookAgain(step, context.Now + context.Limits.LookAgain);
+                break;
+            case AttemptState.Claimed when step.Wait?.Reason is WaitReason.Message or WaitReason.ChildRuns or WaitReason.Sleep:
+                // The attempt gets a timer of its own, which WaitSweep fires early if the attempt ends.
+                Update(step.Id, s => s with { LookBy = null, LookAt = context.Now + SuspendedPollInterval });
                 break;
             case AttemptState.Claimed:
                 LookAgain(step, context.Now + context.Limits.LookAgain);

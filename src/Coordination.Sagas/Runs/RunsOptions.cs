@@ -43,7 +43,7 @@ public sealed class RunsOptions
     /// </summary>
     public TimeSpan QueueAllowance { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a run polls a step that has no result yet. A lost command or result is detected within this interval. 1 s to 5 min.</summary>
+    /// <summary>How often the host checks steps that have no result yet. A lost command, result or wake-up is detected within this interval. 1 s to 5 min.</summary>
     public TimeSpan LookAfter { get; set; } = TimeSpan.FromMinutes(4);
 
     /// <summary>How long running steps may take to stop before they are given up. 0 to 1 h.</summary>

@@ -83,6 +83,8 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<SpendKeeper>());
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<LockSweep>(services, settings.KeepEnded));
         builder.Services.AddHostedService(services => services.GetRequiredService<LockSweep>());
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<WaitSweep>(services, settings.LookAfter));
+        builder.Services.AddHostedService(services => services.GetRequiredService<WaitSweep>());
         builder.Services.AddScheduleStore().AddSingleton<ScheduleSweep>();
         builder.Services.AddHostedService(services => services.GetRequiredService<ScheduleSweep>());
         builder.Services.AddSingleton<RunRetention>();

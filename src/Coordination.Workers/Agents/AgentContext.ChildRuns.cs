@@ -146,8 +146,6 @@ public abstract partial class AgentContext
             ?? throw new InvalidOperationException(
                 $"Agent type '{AgentType}' cannot start child runs here: a vote cannot wait, and an Inline agent runs inside a database transaction."
             );
-        return Session.SuspendableAsync(() =>
-            calls.CallAsync(name, plan, isInHistory: Session.Scheduler.Current.Call?.IsKnown is true, cancellationToken)
-        );
+        return Session.SuspendableAsync(() => calls.CallAsync(name, plan, Session.Scheduler, cancellationToken));
     }
 }

@@ -10,30 +10,52 @@ namespace Coordination.Workers;
 /// </summary>
 internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings settings, Suspension suspension)
 {
+    private readonly RecordedChildRuns recorded = new(runs, name => IdsOf(step, settings, name));
+
     /// <summary>Starts the child run and waits for its end. If the history has matched the request, the stored plan may lack optional members of this one.</summary>
-    public async Task<RunInfo> CallAsync(string name, RunPlan plan, bool isInHistory, CancellationToken cancellationToken)
+    public async Task<RunInfo> CallAsync(string name, RunPlan plan, StepScheduler scheduler, CancellationToken cancellationToken)
     {
         suspension.ThrowIfRaised();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(settings.Stop, cancellationToken);
-        var end = await EndAsync(name, plan, allowed: false, isInHistory, either.Token);
+        var end = await EndAsync(name, plan, allowed: false, scheduler, either.Token);
         if (end is { Status: "rejected", Reason: ReasonCode.DepthExceeded })
         {
-            end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, isInHistory, either.Token) : end;
+            end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, scheduler, either.Token) : end;
         }
 
         return end.Status == "completed" ? end : throw new RunFailure(name, end);
     }
 
-    private async Task<RunInfo> EndAsync(string name, RunPlan plan, bool allowed, bool isInHistory, CancellationToken cancellationToken)
+    private static IEnumerable<Guid> IdsOf(StepCaller step, CallSettings settings, string name)
+    {
+        yield return ChildRunId.IdOf(step, settings.Undoes, name, allowed: false);
+        if (settings.Answers.ContainsKey(InputRequired.MoreRunsQuestion))
+        {
+            yield return ChildRunId.IdOf(step, settings.Undoes, name, allowed: true);
+        }
+    }
+
+    private async Task<RunInfo> EndAsync(
+        string name,
+        RunPlan plan,
+        bool allowed,
+        StepScheduler scheduler,
+        CancellationToken cancellationToken
+    )
     {
         var id = ChildRunId.IdOf(step, settings.Undoes, name, allowed);
+        var isInHistory = scheduler.Current.Call?.IsKnown is true;
+        Wait wait;
         RunInfo? end;
         try
         {
             await step.FlushAsync();
+            var known = isInHistory ? await recorded.FindAsync(id, scheduler, cancellationToken) : null;
+            // Only a replay repeats a submission that was lost.
+            wait = new Wait.ChildRuns([name]) { IsWatched = known is not null };
             end =
-                await runs.CallAsync(id, plan, step, name, settings.MayHaveHistory || allowed, isInHistory, cancellationToken)
-                ?? await EndBeforeIdleAsync(id, name, cancellationToken);
+                await runs.CallAsync(id, plan, step, name, known, settings.MayHaveHistory || allowed, isInHistory, cancellationToken)
+                ?? await EndBeforeIdleAsync(id, wait, cancellationToken);
         }
         catch (InvalidOperationException other) when (DatabaseSetup.FaultOf(other) is null)
         {
@@ -43,15 +65,15 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
             );
         }
 
-        return end ?? throw suspension.Raise(SuspendSignal.ForChildRun(name));
+        return end ?? throw suspension.Raise(new SuspendSignal(wait));
     }
 
     /// <summary>The child run if it ends while the attempt keeps its slot; otherwise null.</summary>
-    private async Task<RunInfo?> EndBeforeIdleAsync(Guid id, string name, CancellationToken cancellationToken)
+    private async Task<RunInfo?> EndBeforeIdleAsync(Guid id, Wait wait, CancellationToken cancellationToken)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var inPlace = settings.InPlace();
-        var idle = suspension.IdleAsync(new Wait.ChildRuns([name]), inPlace, decided.Token);
+        var idle = suspension.IdleAsync(wait, inPlace, decided.Token);
         var ended = runs.EndAsync(id, inPlace + Wait.MaxUnwoken, decided.Token);
         try
         {

@@ -37,6 +37,9 @@ internal sealed class Attempt : IDisposable
     /// <summary>Completes when the agent has ended and the reply is settled. Shutdown waits for it.</summary>
     public Task Completion { get; set; } = Task.CompletedTask;
 
+    /// <summary>Whether the agent was still working when it was suspended. Only this process knows that the step has more to do.</summary>
+    public bool HasLateCall { get; set; }
+
     public CancellationToken Stopped => stop.Token;
 
     public StopCause Cause

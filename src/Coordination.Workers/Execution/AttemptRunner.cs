@@ -337,7 +337,8 @@ internal sealed class AttemptRunner(
     {
         var (claim, step, worked) = (attempt.Claim, attempt.Claim.Command, time.GetElapsedTime(attempt.Claim.AskedAt));
         var now = claim.ClaimedAt + worked;
-        var latest = options.TrustsWakeUps && wait.IsAwaited ? wait.EndsAt ?? now.AddYears(1) : wait.Latest(now);
+        wait = attempt.HasLateCall ? wait with { IsWatched = false } : wait;
+        var latest = options.TrustsWakeUps && wait.IsAwaited ? wait.EndsAt ?? now.AddYears(1) : wait.Latest(now, claim.Envelope.Deadline);
         // The agent may have gone on for long after the stop refused its call.
         var pause = wait is Wait.Paused paused && !stops.IsInForce(paused.Stop.Id) ? TimeSpan.Zero : latest - now;
         var report = progress.Suspended(wait, now, worked);

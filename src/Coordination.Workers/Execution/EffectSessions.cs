@@ -91,6 +91,7 @@ internal sealed class EffectSessions(
             QuietTime = length => quietTimes.Of(runId, stepId, length),
             LateCall = (length, quiet) =>
             {
+                attempt.HasLateCall = true;
                 var resumes = quietTimes.LateCall(runId, stepId, length, quiet);
                 _ = resumes ? Detached.Run(() => ResumeAsync(attempt)) : null;
                 return resumes;

@@ -60,6 +60,8 @@ internal sealed class StepHistory
 
     public List<RequestState> Excused { get; } = [];
 
+    public IEnumerable<RequestState> Requests => requests.Values;
+
     public RequestState? Find(int number) => requests.GetValueOrDefault(number);
 
     /// <summary>Returns the first request to which the key was allocated.</summary>

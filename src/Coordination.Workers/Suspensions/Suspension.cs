@@ -67,6 +67,7 @@ internal sealed class Suspension(TimeProvider time)
         return first with
         {
             EndsAt = all.Min(wait => wait.EndsAt),
+            IsWatched = all.TrueForAll(wait => wait.IsWatched),
         };
     }
 

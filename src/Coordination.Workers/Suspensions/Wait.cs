@@ -7,7 +7,7 @@ namespace Coordination.Workers;
 /// <param name="For">Completes "The step waits for".</param>
 internal abstract record Wait(string Reason, string For)
 {
-    /// <summary>A step that waits for a wake-up resumes after this time even if the wake-up was lost.</summary>
+    /// <summary>A step resumes after this time without a wake-up, unless its wait <see cref="IsWatched"/>.</summary>
     public static readonly TimeSpan MaxUnwoken = TimeSpan.FromMinutes(30);
 
     /// <summary>The progress note that the step shows meanwhile.</summary>
@@ -22,16 +22,23 @@ internal abstract record Wait(string Reason, string For)
     /// <summary>Whether the agent asked for this wait and holds a task for it, which it may also abandon.</summary>
     public virtual bool IsAwaited => false;
 
-    /// <summary>When the step resumes at the latest.</summary>
-    public virtual DateTimeOffset Latest(DateTimeOffset now) => EndsAt is { } end && end < now + MaxUnwoken ? end : now + MaxUnwoken;
+    /// <summary>Whether the step need not check for a lost wake-up: the wait needs none, or the host's sweep repeats it.</summary>
+    public bool IsWatched { get; init; }
+
+    /// <summary>When the step resumes at the latest. The run cancels it at its deadline, so a later time matters only if the run fails to.</summary>
+    public virtual DateTimeOffset Latest(DateTimeOffset now, DateTimeOffset? deadline)
+    {
+        var limit = (IsWatched && deadline > now ? deadline.Value : now) + MaxUnwoken;
+        return EndsAt < limit ? EndsAt.Value : limit;
+    }
 
     /// <summary>A wait that needs no wake-up.</summary>
     internal abstract record Timed : Wait
     {
         protected Timed(string reason, string @for, DateTimeOffset until)
-            : base(reason, @for) => EndsAt = until;
+            : base(reason, @for) => (EndsAt, IsWatched) = (until, true);
 
-        public override DateTimeOffset Latest(DateTimeOffset now) => EndsAt!.Value;
+        public override DateTimeOffset Latest(DateTimeOffset now, DateTimeOffset? deadline) => EndsAt!.Value;
     }
 
     /// <summary>A call may be retried only at a later time.</summary>

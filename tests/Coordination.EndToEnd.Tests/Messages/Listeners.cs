@@ -29,7 +29,13 @@ internal sealed class Listeners : IAsyncDisposable
     public T Get<T>()
         where T : notnull => host.Services.GetRequiredService<T>();
 
-    public static async Task<Listeners> CreateAsync(bool onServers, bool start = true, bool strictReplay = false)
+    public static async Task<Listeners> CreateAsync(
+        bool onServers,
+        bool start = true,
+        bool strictReplay = false,
+        TimeSpan? lookAfter = null,
+        Action<IServiceCollection>? configure = null
+    )
     {
         var fleet = new Listeners();
         var broker = onServers ? await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token) : null;
@@ -41,7 +47,7 @@ internal sealed class Listeners : IAsyncDisposable
                     ? backbone.UseRabbitMq($"{broker}").UsePostgres(database!)
                     : backbone.UseInMemory().UseSqlite(Path.Combine(fleet.folder.FullName, "test.db"))
             )
-                .AddRuns()
+                .AddRuns(runs => runs.LookAfter = lookAfter ?? runs.LookAfter)
                 .AddConsensus()
         );
         builder
@@ -51,6 +57,7 @@ internal sealed class Listeners : IAsyncDisposable
                 agent => (agent.Concurrency, agent.WaitInPlace, agent.StrictReplay) = (32, TimeSpan.Zero, strictReplay)
             );
         builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
+        configure?.Invoke(builder.Services);
         fleet.host = builder.Build();
         await fleet.Get<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
         await (start ? fleet.StartAsync() : Task.CompletedTask);

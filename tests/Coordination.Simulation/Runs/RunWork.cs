@@ -113,6 +113,7 @@ internal sealed class RunWork
         ));
         services.AddSingleton<SpendKeeper>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LockSweep>(provider, options.KeepEnded));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<WaitSweep>(provider, options.LookAfter));
         services.AddSingleton<StopStore>();
         services.AddSingleton<KnownStops>();
         services.AddSingleton<PausedWork>();
@@ -161,6 +162,7 @@ internal sealed class RunWork
         loops.Add(node.Get<LeaseKeeper>());
         loops.Add(node.Get<ClaimRecovery>());
         loops.Add(node.Get<CancelWatch>());
+        loops.Add(node.Get<WaitSweep>());
         if (runs.submissions.Exists(submission => submission.Plan.Budget is not null))
         {
             loops.Add(node.Get<SpendKeeper>());

@@ -207,7 +207,7 @@ internal sealed class StuckReads(IQueries queries)
 
     private static Guid ChildRunTimer(Guid runId) => new RunTimer(RunTimerKind.Called).Token(runId);
 
-    // One timer covers all running attempts of a run. Runs of earlier releases have one timer for each attempt.
+    // One timer covers all running attempts of a run. An attempt that has been suspended, or is of an earlier release, has its own.
     private static IEnumerable<Guid> Tokens(ActiveStep step) =>
         step.Status switch
         {

@@ -94,7 +94,11 @@ internal sealed partial class Mailbox(SessionSettings settings, StepJournal jour
     /// <summary>Polls until the run has a message of this name or the time is over, unless the step is suspended first.</summary>
     private async Task ArrivalAsync(string name, DateTimeOffset until, CancellationToken cancellationToken)
     {
-        var wait = new Message(name) { EndsAt = journal.Scheduler.Settings.Replay.ArrivalOf?.Invoke(name, until) ?? until };
+        var wait = new Message(name)
+        {
+            EndsAt = journal.Scheduler.Settings.Replay.ArrivalOf?.Invoke(name, until) ?? until,
+            IsWatched = true,
+        };
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var idle = suspension.IdleAsync(wait, until - journal.Now <= InSlot ? InSlot * 2 : settings.WaitInPlace(), decided.Token);
         try
