@@ -19,11 +19,21 @@ internal sealed class JournalReader(IUnitOfWorkFactory units)
         string stepId,
         bool compensating,
         CancellationToken cancellationToken
+    ) => OfStepAsync(runId, stepId, compensating, first: 0, cancellationToken);
+
+    /// <summary>Returns the same from the sequence number <paramref name="first"/> on.</summary>
+    public Task<IReadOnlyList<JournalRecord>> OfStepAsync(
+        Guid runId,
+        string stepId,
+        bool compensating,
+        long first,
+        CancellationToken cancellationToken
     ) =>
         units.QueryAsync(
             new Statement(
-                $"SELECT {Columns} FROM {table} WHERE run_id = @run AND step_id = @step AND compensating = @compensating ORDER BY seq",
+                $"SELECT {Columns} FROM {table} WHERE run_id = @run AND seq >= @first AND step_id = @step AND compensating = @compensating ORDER BY seq",
                 ("run", runId, ColumnKind.Uuid),
+                ("first", first, ColumnKind.Int64),
                 ("step", stepId, ColumnKind.Text),
                 ("compensating", compensating, ColumnKind.Bool)
             ),

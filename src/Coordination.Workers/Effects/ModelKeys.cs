@@ -51,8 +51,9 @@ internal sealed class ModelKeys(EffectLedger ledger, Func<string, int, string> k
         {
             lock (gate)
             {
-                return ledger
-                    .Resumed.Reverse()
+                return Enumerable
+                    .Range(1, ledger.Resumed.Count)
+                    .Select(back => ledger.Resumed[^back])
                     .TakeWhile(record => !Checkpoints.IsCheckpoint(record))
                     .Any(record =>
                         record is { Model: not null, Key: { } key } && IsUnused(key) && ledger.Find(key) is { IntentDetail: null }

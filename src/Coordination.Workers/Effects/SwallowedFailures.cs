@@ -51,8 +51,9 @@ internal sealed class SwallowedFailures(StepFailures failures)
     /// <summary>Throws a failure that a prompt reports as the result of a tool call.</summary>
     public void ThrowIfToldIn(IList<ChatMessage> prompt) =>
         ThrowFirstOpen(
-            prompt
-                .Reverse()
+            Enumerable
+                .Range(1, prompt.Count)
+                .Select(back => prompt[^back])
                 .TakeWhile(message => message.Role == ChatRole.Tool)
                 .SelectMany(message => message.Contents)
                 .Select(content => content is FunctionResultContent { Exception: { } error } ? Ending(error) : null)

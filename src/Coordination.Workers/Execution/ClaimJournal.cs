@@ -11,6 +11,7 @@ internal sealed class ClaimJournal(
     IUnitOfWorkFactory units,
     JournalStore journal,
     JournalReader reader,
+    JournalCache cache,
     EffectStore effects,
     DecisionStore decisions,
     BodyStore bodies,
@@ -44,8 +45,18 @@ internal sealed class ClaimJournal(
     public async Task<IReadOnlyList<JournalRecord>> LoadAsync(CancellationToken cancellationToken) =>
         [
             .. (
-                await CertainlyAsync(() =>
-                    reader.OfStepAsync(Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating, cancellationToken)
+                await cache.LoadAsync(
+                    (Claim.Command.RunId, Claim.Command.StepId, Claim.Command.Compensating),
+                    first =>
+                        CertainlyAsync(() =>
+                            reader.OfStepAsync(
+                                Claim.Command.RunId,
+                                Claim.Command.StepId,
+                                Claim.Command.Compensating,
+                                first,
+                                cancellationToken
+                            )
+                        )
                 )
             ).Select(record =>
                 LooksNamed(record)

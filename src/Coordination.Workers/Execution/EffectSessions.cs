@@ -29,12 +29,27 @@ internal sealed class EffectSessions(
 )
 {
     private readonly QuietTimes quietTimes = new();
+    private readonly JournalCache cache = new();
 
     public EffectSession Open(Attempt attempt)
     {
         var claim = attempt.Claim;
         var logger = loggers.CreateLogger($"Coordination.Agents.{attempt.Agent.Type}");
-        var records = new ClaimJournal(attempt, units, journal, reader, effects, decisions, bodies, stops, models, time, jitter, logger);
+        var records = new ClaimJournal(
+            attempt,
+            units,
+            journal,
+            reader,
+            cache,
+            effects,
+            decisions,
+            bodies,
+            stops,
+            models,
+            time,
+            jitter,
+            logger
+        );
         var budget = new BudgetGate(claim, known, charges, records, time, jitter);
         return new EffectSession(
             new SessionSettings

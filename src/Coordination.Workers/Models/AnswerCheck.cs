@@ -45,8 +45,9 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     )
     {
         Ambient.Value = this;
-        List<ChatMessage> progress = [.. messages];
         List<ChatMessage> prompt = [.. messages];
+        var (original, count) = (prompt, prompt.Count);
+        List<ChatMessage> progress = [];
         try
         {
             for (int? repaired = null; ; )
@@ -77,11 +78,15 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
                 else if (answeredBy.HasNext)
                 {
                     From = (answeredBy.Index + 1, From.Cause ?? $"Its answer was rejected: {rejection.Problem}");
-                    prompt = [.. progress];
+                    prompt = [.. original.Take(count), .. progress];
                 }
                 else
                 {
-                    throw session.Models.Rejected(PromptHash.SubjectOf(messages, options), rejection.Problem, rejection.ProviderCode);
+                    throw session.Models.Rejected(
+                        PromptHasher.Of(session).SubjectOf(messages, options),
+                        rejection.Problem,
+                        rejection.ProviderCode
+                    );
                 }
             }
         }
@@ -124,7 +129,7 @@ internal sealed class AnswerCheck(EffectSession session, JournaledChatClient? cl
     {
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHash.SubjectOf(messages, options), failedBefore);
+            session.Models.Answered(PromptHasher.Of(session).SubjectOf(messages, options), failedBefore);
         }
 
         return response;

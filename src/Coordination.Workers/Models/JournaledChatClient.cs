@@ -44,7 +44,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         var (response, _) = await CallAsync(prompt, options, legacyFormat: null, cancellationToken, stream);
         if (session.Models.HasUnanswered)
         {
-            session.Models.Answered(PromptHash.SubjectOf(prompt, options), failedBefore);
+            session.Models.Answered(PromptHasher.Of(session).SubjectOf(prompt, options), failedBefore);
         }
 
         return response;
@@ -107,7 +107,7 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         answer = await TryAsync([.. prompt, new(ChatRole.Assistant, $"(a call of {call.Name})"), new(ChatRole.User, RepairCall)]);
         return ProviderAnswer.UnparsedCallIn(answer.Response) is { } again
             ? throw session.Models.Rejected(
-                PromptHash.SubjectOf(prompt, options),
+                PromptHasher.Of(session).SubjectOf(prompt, options),
                 $"The model twice called a tool ({Text.Bounded(again.Name, 100)}) with arguments that were truncated or not valid JSON. No tool was run. If they are long, raise ChatOptions.MaxOutputTokens.",
                 answer.Response.FinishReason == ChatFinishReason.Length ? "length" : null
             )

@@ -29,9 +29,8 @@ internal sealed class ModelTries(
     )
     {
         var (usable, cause) = Usable();
-        var basic = PromptHash.Basic(prompt, options);
-        var hashes = session.ModelKeys.Candidates(PromptHash.Of(basic, options));
-        var parts = new Lazy<PromptPart[]>(() => PromptHash.Parts(basic, options));
+        var (forms, parts) = PromptHasher.Of(session).Hash(prompt, options);
+        var hashes = session.ModelKeys.Candidates(forms);
         ModelKey? found = null;
         ModelKey? older = null;
         try
@@ -86,7 +85,7 @@ internal sealed class ModelTries(
         ModelKey key,
         List<ModelRoute> usable,
         string? cause,
-        Lazy<PromptPart[]> parts,
+        Lazy<PromptPart[]>? parts,
         CancellationToken cancellationToken
     )
     {
@@ -130,7 +129,7 @@ internal sealed class ModelTries(
         session.ModelKeys.Release(key, route.To);
         if (error is EffectFailure failure)
         {
-            session.Models.Unanswered(PromptHash.SubjectOf(prompt, options), failure);
+            session.Models.Unanswered(PromptHasher.Of(session).SubjectOf(prompt, options), failure);
         }
     }
 
@@ -167,21 +166,28 @@ internal sealed class ModelTries(
         ModelRoute route,
         bool hasFallback,
         byte[] arguments,
-        Lazy<PromptPart[]> parts,
+        Lazy<PromptPart[]>? parts,
         CancellationToken cancellationToken
     )
     {
         var to = route.To;
         var hasStoredIt = options?.ConversationId is { } stored && FallbackChatClient.OwnerOf(stored).Index == route.Index;
-        var (sent, sentOptions) =
-            routes.Count == 1 ? (prompt, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, prompt, options);
+        // A replay sends nothing, and so need not adapt the prompt.
+        var sent = new Lazy<(IList<ChatMessage> Prompt, ChatOptions? Options)>(() =>
+            routes.Count == 1 ? (prompt, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, prompt, options)
+        );
         ProviderAnswer? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
             Cancellation = cancellationToken,
             Prompt = parts,
             HasPartialResult = () => Stream is { HasBegun: true },
-            Model = new ModelCall(route.Lookup, options?.MaxOutputTokens, route.Price, () => PromptSize.Of(sent, options))
+            Model = new ModelCall(
+                route.Lookup,
+                options?.MaxOutputTokens,
+                route.Price,
+                () => PromptHasher.Of(session).SizeOf(sent.Value.Prompt, options)
+            )
             {
                 Operation = inner is EmbeddingCall ? EmbeddingCall.Operation : "chat",
                 Tags = route.Tags,
@@ -190,13 +196,15 @@ internal sealed class ModelTries(
                     Named = [.. routes.Select(one => one.Backend).OfType<string>()],
                 },
                 IsInstrumented = route.IsInstrumented,
-                Describe = (span, withContent) => ChatSpan.Describe(span, fresh?.Usage, sent, options, fresh?.Response, withContent),
+                Describe = (span, withContent) =>
+                    ChatSpan.Describe(span, fresh?.Usage, sent.Value.Prompt, options, fresh?.Response, withContent),
             },
         };
         session.Legacy?.Values.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
-            async (_, token) => RecordedResponse.Write((fresh = await AskAsync(key, route, sent, sentOptions, token)).Response),
+            async (_, token) =>
+                RecordedResponse.Write((fresh = await AskAsync(key, route, sent.Value.Prompt, sent.Value.Options, token)).Response),
             probe: null,
             new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
         );

@@ -32,38 +32,23 @@ internal static class PromptHash
         };
     }
 
-    /// <summary>The hashes of everything that changes the answer. Of a failed tool call only the fact counts, not the library's wording.</summary>
-    public static string[] Of(JsonObject basic, ChatOptions? options)
+    /// <summary>Everything that changes the answer. Its hashes, after <see cref="AsHashed"/>, identify the prompt; <see cref="PromptHasher"/> computes them.</summary>
+    public static JsonObject Whole(IList<ChatMessage> prompt, ChatOptions? options)
     {
-        var whole = AsHashed(WithFurther(basic, options));
+        var whole = WithFurther(Basic(prompt, options), options);
         if (options?.ConversationId is { } conversation)
         {
             // The provider holds the earlier turns, so equal messages in two conversations are two prompts.
             whole["conversation"] = conversation;
         }
 
-        return Hashes(whole);
+        return whole;
     }
 
     /// <summary>What <see cref="AgentOptions.KeepPrompts"/> keeps: everything that the hash covers.</summary>
-    public static PromptPart[] Parts(JsonObject basic, ChatOptions? options)
-    {
-        var whole = WithFurther(basic, options);
-        if (options?.ConversationId is { } conversation)
-        {
-            whole["conversation"] = conversation;
-        }
+    public static PromptPart[] Parts(JsonObject whole) => KeptPrompts.PartsOf(JsonSerializer.SerializeToElement(whole, Compact));
 
-        return KeptPrompts.PartsOf(JsonSerializer.SerializeToElement(whole, Compact));
-    }
-
-    /// <summary>The hash of the messages alone, which a fallback model shares with the model that failed.</summary>
-    public static string OfMessages(IList<ChatMessage> prompt) => Hash(Basic(prompt, options: null));
-
-    public static PromptSubject SubjectOf(IList<ChatMessage> prompt, ChatOptions? options) =>
-        new(OfMessages(prompt), options?.Instructions);
-
-    /// <summary>Removes the wording of failed tool calls from the prompt, and returns it.</summary>
+    /// <summary>Removes the wording of failed tool calls from the prompt, because only the fact counts, and returns the prompt.</summary>
     public static JsonObject AsHashed(JsonObject whole)
     {
         foreach (var content in ContentsOf(whole).Where(content => ToolFailure.IsOne(content["result"])))

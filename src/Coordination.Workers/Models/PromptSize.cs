@@ -13,9 +13,10 @@ internal static class PromptSize
     /// <summary>An image or a document is billed by its content, not by its size. This stands for about 2,000 tokens.</summary>
     private const int Attachment = 6_000;
 
-    public static long Of(IEnumerable<ChatMessage> prompt, ChatOptions? options) =>
-        prompt.Sum(message => Framing + message.Contents.Sum(Of))
-        + Bytes(options?.Instructions)
+    public static long Of(ChatMessage message) => Framing + message.Contents.Sum(Of);
+
+    public static long Of(ChatOptions? options) =>
+        Bytes(options?.Instructions)
         + Bytes((options?.ResponseFormat as ChatResponseFormatJson)?.Schema?.GetRawText())
         + (options?.Tools ?? []).Sum(tool =>
             Framing + Bytes(tool.Name) + Bytes(tool.Description) + Bytes((tool as AIFunctionDeclaration)?.JsonSchema.ToString())

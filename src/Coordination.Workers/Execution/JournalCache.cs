@@ -1,0 +1,85 @@
+namespace Coordination.Workers;
+
+/// <summary>
+/// Keeps the long journals that this process has loaded, so that a resumed step reads only the records that are new. A journal only grows, and each record's
+/// hash covers all earlier ones. The last known record is therefore read again, and if it differs, as after a restore, so is the whole journal.
+/// </summary>
+internal sealed class JournalCache(long maxBytes = 32 * 1024 * 1024)
+{
+    /// <summary>A shorter journal is cheap to read, and would only displace others.</summary>
+    public const int MinRecords = 32;
+
+    /// <summary>An estimate of a record's memory without its arguments, result and detail.</summary>
+    private const int RecordBytes = 1024;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<(Guid, string, bool), LinkedListNode<Entry>> entries = [];
+
+    /// <summary>The least recently loaded is the first.</summary>
+    private readonly LinkedList<Entry> byUse = [];
+    private long bytes;
+
+    /// <summary>Returns all records of a step, oldest first.</summary>
+    /// <param name="step">The step or its compensation.</param>
+    /// <param name="readFrom">Reads the step's records from a sequence number on.</param>
+    public async Task<IReadOnlyList<JournalRecord>> LoadAsync(
+        (Guid RunId, string StepId, bool Compensating) step,
+        Func<long, Task<IReadOnlyList<JournalRecord>>> readFrom
+    )
+    {
+        var known = Take(step);
+        var records = await readFrom(known?[^1].Seq ?? 0);
+        if (known is not null)
+        {
+            records =
+                records.Count > 0 && records[0].Hash.AsSpan().SequenceEqual(known[^1].Hash)
+                    ? [.. known, .. records.Skip(1)]
+                    : await readFrom(0);
+        }
+
+        if (records.Count >= MinRecords)
+        {
+            Add(new Entry(step, records, records.Sum(SizeOf)));
+        }
+
+        return records;
+    }
+
+    private static long SizeOf(JournalRecord record) =>
+        RecordBytes + (record.Args?.Length ?? 0) + (record.Result?.Length ?? 0) + ((record.Detail?.Length ?? 0) * sizeof(char));
+
+    private IReadOnlyList<JournalRecord>? Take((Guid, string, bool) step)
+    {
+        lock (gate)
+        {
+            if (!entries.Remove(step, out var node))
+            {
+                return null;
+            }
+
+            byUse.Remove(node);
+            bytes -= node.Value.Bytes;
+            return node.Value.Records;
+        }
+    }
+
+    private void Add(Entry entry)
+    {
+        lock (gate)
+        {
+            if (entry.Bytes > maxBytes || entries.ContainsKey(entry.Step))
+            {
+                return;
+            }
+
+            entries[entry.Step] = byUse.AddLast(entry);
+            bytes += entry.Bytes;
+            while (bytes > maxBytes)
+            {
+                Take(byUse.First!.Value.Step);
+            }
+        }
+    }
+
+    private sealed record Entry((Guid, string, bool) Step, IReadOnlyList<JournalRecord> Records, long Bytes);
+}

@@ -1,0 +1,131 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// Computes the hashes that <see cref="PromptHash"/> defines, and serializes each message of a conversation only once in an attempt. Every call compares its
+/// messages with those of the recent prompts, so a message that the agent has changed is hashed again.
+/// </summary>
+internal sealed class PromptHasher(bool keepsPrompts)
+{
+    private const int MaxConversations = 32;
+
+    /// <summary>Limits the conversations that are kept besides the current one.</summary>
+    private const int MaxBytesOfOthers = 4 * 1024 * 1024;
+
+    private static readonly ConditionalWeakTable<EffectSession, PromptHasher> OfSessions = [];
+
+    private readonly Lock gate = new();
+    private readonly MessageSnapshot snapshot = new();
+
+    /// <summary>The most recently used is the last.</summary>
+    private readonly List<HashedPrompt> recent = [];
+    private readonly List<HashedPrompt> candidates = [];
+
+    public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, one => new PromptHasher(one.KeepsPrompts));
+
+    /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, and its parts if the agent keeps prompts.</summary>
+    public (string[] Hashes, Lazy<PromptPart[]>? Parts) Hash(IList<ChatMessage> prompt, ChatOptions? options)
+    {
+        var frame = PromptHash.Whole([], options);
+        var forms = CanonicalForms.Of(JsonSerializer.SerializeToElement(frame));
+        lock (gate)
+        {
+            var hashed = Follow(prompt);
+            return (hashed.Hashes(forms), keepsPrompts ? PartsOf(frame, [.. hashed.Messages]) : null);
+        }
+    }
+
+    /// <summary>A fallback model shares the hash of the messages alone with the model that failed.</summary>
+    public PromptSubject SubjectOf(IList<ChatMessage> prompt, ChatOptions? options) =>
+        new(Hash(prompt, options: null).Hashes[0], options?.Instructions);
+
+    /// <inheritdoc cref="PromptSize"/>
+    public long SizeOf(IList<ChatMessage> prompt, ChatOptions? options)
+    {
+        var size = PromptSize.Of(options);
+        lock (gate)
+        {
+            var messages = Follow(prompt).Messages;
+            for (var i = 0; i < messages.Count; i++)
+            {
+                size += messages[i].Size ??= PromptSize.Of(prompt[i]);
+            }
+        }
+
+        return size;
+    }
+
+    private static Lazy<PromptPart[]> PartsOf(JsonObject frame, HashedMessage[] messages) =>
+        new(() =>
+        {
+            frame["messages"] = new JsonArray([.. messages.Select(message => JsonObject.Create(message.Json!.Value))]);
+            return PromptHash.Parts(frame);
+        });
+
+    /// <summary>Returns a conversation whose messages equal the prompt.</summary>
+    private HashedPrompt Follow(IList<ChatMessage> prompt)
+    {
+        var (closest, common) = Closest(prompt);
+        // A prompt that shares only a short beginning belongs to another conversation.
+        var hashed = closest is not null && common * 2 >= closest.Messages.Count ? closest : new HashedPrompt(closest?.Messages ?? []);
+        recent.Remove(hashed);
+        while (recent.Count >= MaxConversations || recent.Sum(other => other.Bytes) > MaxBytesOfOthers)
+        {
+            recent[0].Dispose();
+            recent.RemoveAt(0);
+        }
+
+        recent.Add(hashed);
+        for (var i = common; i < prompt.Count; i++)
+        {
+            snapshot.Take(prompt[i]);
+            if (!IsAt(hashed, i))
+            {
+                hashed.Set(i, Serialize(prompt[i]));
+            }
+        }
+
+        hashed.Truncate(prompt.Count);
+        return hashed;
+    }
+
+    /// <summary>Returns the recent prompt that begins with the most of these messages, and their number.</summary>
+    private (HashedPrompt? Prompt, int Common) Closest(IList<ChatMessage> prompt)
+    {
+        candidates.Clear();
+        candidates.AddRange(recent);
+        var (closest, common) = (recent.LastOrDefault(), 0);
+        while (common < prompt.Count && candidates.Count > 0)
+        {
+            snapshot.Take(prompt[common]);
+            for (var i = candidates.Count - 1; i >= 0; i--)
+            {
+                if (!IsAt(candidates[i], common))
+                {
+                    candidates.RemoveAt(i);
+                }
+            }
+
+            if (candidates.Count > 0)
+            {
+                (closest, common) = (candidates[^1], common + 1);
+            }
+        }
+
+        return (closest, common);
+    }
+
+    private bool IsAt(HashedPrompt hashed, int index) => index < hashed.Messages.Count && snapshot.Matches(hashed.Messages[index].Snapshot);
+
+    private HashedMessage Serialize(ChatMessage message)
+    {
+        var basic = PromptHash.Basic([message], options: null);
+        JsonElement? json = keepsPrompts ? JsonSerializer.SerializeToElement(basic["messages"]![0]) : null;
+        var hashed = JsonSerializer.SerializeToElement(PromptHash.AsHashed(basic)["messages"]![0]);
+        return new HashedMessage(snapshot.ToArray(), CanonicalForms.Of(hashed), json);
+    }
+}
