@@ -10,14 +10,14 @@ usage: ./test.sh
        ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [PART]] [--unsteady NAME…]
                  [--requirements] [--servers] [--help]
 
-Without an option: the short run, under ten minutes on two cores. It makes a Debug build, and runs most server-free tests and,
-on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The servers run in containers where a Docker engine
-answers. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
+The short run, without an option, takes under ten minutes on two cores. It makes a Debug build, and runs most server-free tests and,
+on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The servers run in containers if a Docker engine
+is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
 Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer and Python's pika with apt-get if these are missing.
 
-  --all           every test except the long forms, in 30 to 60 minutes; the servers are chosen as for the short run
+  --all           every test except the extended suites, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
@@ -30,41 +30,42 @@ Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer and P
                   are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
                   It runs no analyzer and no format check.
 
-  --full PART     one long form by itself, in under an hour:
+  --full PART     one extended suite alone, in under an hour:
                     faults      100,000 messages and 200 random faults
                     matrix      1,000 processes killed around effects
-                    ballots     1,000 hosts of ballots killed
+                    ballots     1,000 hosts killed during ballots
                     budgets     100 spenders, 5,000 model calls and killed workers under shared budgets
                     backends    512 steps on a hidden rate limit, and an outage with restarted workers
                     locks       three minutes of kills and freezes among the holders of locks
-                    broker      a broker that is away for ten minutes
+                    broker      a broker outage of ten minutes
                     step        a step of five minutes
-                    properties  30,000 random courses of runs and ballots, 3,000 replays of records, and the large
-                                counts of other tests of ballots and conversations
-                    simulation  20,000 simulated courses of events, or as many as fifty minutes allow; every planted bug
-                    versions    processes of each release beside today's
-                    day         workers away, too few and of two versions
+                    properties  30,000 random histories of runs and ballots, 3,000 replays of records, and more
+                                iterations of other tests of ballots and conversations
+                    simulation  20,000 simulated scenarios, or as many as fifty minutes allow; every planted bug
+                    versions    processes of each release alongside the current version
+                    day         worker outages, overload and mixed versions
                     compose     the manual's commands that need Docker Compose or minutes
-                    overlap     variants of what the ordinary run shows once: the sample's workers killed, a frozen
+                    overlap     further variants of the regular tests: the sample's workers killed, a frozen
                                 broker node, a service killed around every commit, long chains of runs on servers,
                                 every route of the monitor in every theme and width
                     mcp         the MCP conformance suite and the TypeScript client, on a Node.js from npm
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
-  --full          --all and every long form: about five hours
-  --unsteady NAME…   runs these tests twenty times; one failure fails the run, and so does an unknown name
+  --full          --all and every extended suite: about five hours
+  --unsteady NAME…   checks these tests for flakiness by running them twenty times.
+                  One failure fails the run, and so does an unknown name
   --requirements  prints id, number of tests and result of each requirement, from the last run of --all
                   (which is made first if there is none); tests/requirements.md explains the ids
 
-A failed test is rerun once, alone. If it passes, the summary lists it as unsteady (flaky). Property, compatibility and security
-tests are rerun only if their server did not respond. More than three unsteady tests fail the run, and so does a test program
+A failed test is rerun once, alone. If it passes, the summary lists it as flaky ("unsteady:"). Property, compatibility and security
+tests are rerun only if their server did not respond. More than three flaky tests fail the run, and so does a test program
 that crashes, exceeds its time limit or has no test.
 
 A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
 the exit code is 0 only if nothing failed and nothing was skipped.
-Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (2400; a long form 7200).
-COORDINATION_FAULTS_SEED chooses another course of events for the fault suite; its reports are in artifacts/fault-reports/.
-Needed beforehand: the .NET SDK that global.json names.
+Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (2400; an extended suite 7200).
+COORDINATION_FAULTS_SEED sets the random seed of the fault suite; its reports are in artifacts/fault-reports/.
+Prerequisite: the .NET SDK that global.json names.
 TEXT
 }
 
@@ -103,7 +104,7 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
-[[ -z $part || $(usage) = *"                    $part  "* ]] || die "there is no long form \"$part\": ./test.sh --help lists them"
+[[ -z $part || $(usage) = *"                    $part  "* ]] || die "there is no extended suite \"$part\": ./test.sh --help lists them"
 [ $full = no ] || [ ${#unsteady[@]} = 0 ] || die "--full and --unsteady exclude each other"
 if [ -n "$shard" ] && [[ $want = quick || $full = yes || $requirements = yes || ${#unsteady[@]} != 0 ]]; then
     die "--shard goes only with --all, --containers, --native, --both and --unit"

@@ -1,4 +1,4 @@
-# What docs/reference/metrics.md lists under Alerts, for Prometheus. Thresholds are a beginning: set your own.
+# Prometheus alerting rules for the metrics in docs/reference/metrics.md. Adjust the thresholds to your load.
 groups:
   - name: coordination
     rules:
@@ -8,39 +8,39 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'No process reports any more.'
-          description: 'See whether a host runs and whether the collector answers.'
+          summary: 'No process is reporting metrics.'
+          description: 'Check that a host is running and that the collector is reachable.'
       - alert: CoordinationMessagesAreLate
         expr: max(coordination_outbox_oldest_seconds) > 60
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: 'Due messages do not leave.'
-          description: 'See whether the broker is up. `coordination health` says what is wrong.'
+          summary: 'The outbox is not delivering messages that are due.'
+          description: 'Check that the broker is up. `coordination health` names the cause.'
       - alert: CoordinationDeliveriesFail
         expr: sum(rate(coordination_outbox_failed_total[5m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'The broker cannot be reached, or a destination takes no messages.'
-          description: 'The health check `outbox` names the destination. Mend its queue.'
+          summary: 'The broker is unreachable, or a destination rejects messages.'
+          description: 'The health check `outbox` names the destination. Fix its queue.'
       - alert: CoordinationDeadLetters
         expr: max(coordination_deadletters_open) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'Parked messages wait for a person.'
-          description: '`coordination dead-letters list`, mend the cause, then `coordination dead-letters retry`.'
+          summary: 'The dead-letter queue is not empty.'
+          description: 'Run `coordination dead-letters list`, fix the cause, then run `coordination dead-letters retry`.'
       - alert: CoordinationRunsFail
         expr: sum(rate(coordination_runs_ended_total{status="failed"}[15m])) / sum(rate(coordination_runs_ended_total[15m])) > 0.1
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'More than a tenth of the runs fail.'
+          summary: 'More than 10 % of runs are failing.'
           description: '`coordination runs list --status failed` shows the reasons.'
       - alert: CoordinationRunsAreRefused
         expr: sum by (reason) (increase(coordination_runs_refused_total[15m])) > 0 or sum by (reason) (coordination_runs_refused_total unless coordination_runs_refused_total offset 15m) > 0
@@ -48,16 +48,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Submissions are refused.'
-          description: 'The view `coord_v1_rejections` names what was wrong with them.'
+          summary: 'Submissions are being rejected.'
+          description: 'The view `coord_v1_rejections` lists the reasons.'
       - alert: CoordinationEffectsHaveNoEnd
         expr: sum by (tool) (increase(coordination_worker_effect_calls_total{status="unknown"}[15m])) > 0 or sum by (tool) (coordination_worker_effect_calls_total{status="unknown"} unless coordination_worker_effect_calls_total{status="unknown"} offset 15m) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'Calls ended without saying whether the effect happened.'
-          description: '`coordination effects list --status indoubt` names those that a person has to decide.'
+          summary: 'Calls of effects ended with an unknown outcome.'
+          description: '`coordination effects list --status indoubt` lists those that need manual resolution.'
       - alert: CoordinationBudgetsHoldWork
         expr: max(coordination_budgets_held) > 0
         for: 1m
@@ -96,29 +96,29 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Workers cannot renew their claims. After `LeaseTtl` other workers take the steps over.'
-          description: 'See to the database and the way to it.'
+          summary: 'Workers cannot renew their leases. After `LeaseTtl`, other workers take over their steps.'
+          description: 'Check the database and the network connection to it.'
       - alert: CoordinationWorkersAreFenced
         expr: sum by (agent_type) (increase(coordination_worker_fenced_total[15m])) > 0 or sum by (agent_type) (coordination_worker_fenced_total unless coordination_worker_fenced_total offset 15m) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'Workers lost their claims while they worked. Others carry on.'
-          description: 'Look for paused machines, full processors and a slow database.'
+          summary: 'Workers lost their leases during execution. Other workers resume the steps.'
+          description: 'Check for paused machines, CPU saturation and a slow database.'
       - alert: CoordinationBallotsNeedPeople
         expr: sum by (policy) (increase(coordination_ballots_escalated_total[15m])) > 0 or sum by (policy) (coordination_ballots_escalated_total unless coordination_ballots_escalated_total offset 15m) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'Voters could not decide, and people are asked.'
-          description: '`coordination ballots list --status people`, then `coordination ballots answer`.'
+          summary: 'Ballots were escalated for a manual decision.'
+          description: 'Run `coordination ballots list --status people`, then `coordination ballots answer`.'
       - alert: CoordinationVotesAreForged
         expr: sum by (type) (increase(coordination_ballots_refused_total{reason="SENDER_MISMATCH"}[15m])) > 0 or sum by (type) (coordination_ballots_refused_total{reason="SENDER_MISMATCH"} unless coordination_ballots_refused_total{reason="SENDER_MISMATCH"} offset 15m) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'Votes come from another broker user than the voter''s, or with a wrong signature.'
+          summary: 'Votes arrive from a broker user that is not the voter''s, or with an invalid signature.'
           description: 'The host''s log names the broker user. Compare it with `users` and `publicKey` of the voter.'

@@ -10,7 +10,7 @@ namespace TicketTriage;
 /// <code>
 ///            ┌─ policy ─┐
 ///   triage ──┼─ fraud ──┼── decide ── hold ── refund ── reply
-///            └─ mood ───┘              ↺ undone when refund fails
+///            └─ mood ───┘              ↺ compensated when refund fails
 /// </code>
 /// Each step is given only what it needs. The three that read the customer's words cannot act; those that act never see them.
 /// </summary>

@@ -34,9 +34,9 @@ public static class Report
             "refunds",
             "",
             $"{audit.Refunds}",
-            $"{Money.Show(audit.RefundedCents)} in refunds.jsonl, {audit.DuplicateRefunds} of them twice"
+            $"{Money.Show(audit.RefundedCents)} in refunds.jsonl, {audit.DuplicateRefunds} duplicates"
         );
-        table.AddRow("holds", "", $"{audit.OpenHolds}", "money still set aside without a refund");
+        table.AddRow("holds", "", $"{audit.OpenHolds}", "funds still on hold without a refund");
         table.AddRow("mails", "", $"{audit.Mails}", "in mail/");
         return table;
     }
@@ -51,25 +51,25 @@ public static class Report
                     : $"{group.Count()} tickets were rejected ({group.Key}), for example {group.First().Ticket.Id}: {group.First().Run!.Problems}"
             );
 
-    private const string Undone = "failed, undone";
+    private const string Compensated = "failed, compensated";
 
     private static readonly (string Status, string Result, string Meaning)[] Endings =
     [
-        ("completed", nameof(TicketResult.Refunded), "within policy and nothing suspicious: paid back"),
-        ("completed", nameof(TicketResult.RefundedElsewhere), "a second ticket about an order that is refunded already"),
+        ("completed", nameof(TicketResult.Refunded), "within policy and nothing suspicious: refunded"),
+        ("completed", nameof(TicketResult.RefundedElsewhere), "a second ticket about an order that was already refunded"),
         ("completed", nameof(TicketResult.Declined), "outside policy, or a fraud pattern"),
-        ("completed", nameof(TicketResult.HandedToPerson), "too large, doubtful or delicate for software"),
-        ("completed", nameof(TicketResult.Answered), "not about money"),
-        ("completed", "", "every step done"),
-        ("partial", "", "all done but the reply: the mail address is not valid"),
-        (Undone, "", "the card account is closed: the hold was released"),
+        ("completed", nameof(TicketResult.HandedToPerson), "escalated for manual review"),
+        ("completed", nameof(TicketResult.Answered), "no refund requested"),
+        ("completed", "", "all steps completed"),
+        ("partial", "", "only the reply failed: the email address is invalid"),
+        (Compensated, "", "the card account is closed: the hold was released"),
         ("failed", "", "a step failed and there was nothing to compensate"),
-        ("expired", "", "did not end in time"),
-        ("cancelled", "", "stopped by a person"),
+        ("expired", "", "the deadline passed"),
+        ("cancelled", "", "cancelled by a person"),
         ("rejected", "", "not accepted; the reason is above"),
     ];
 
-    private static string StatusOf(RunInfo run) => run is { Status: "failed", Compensated.Count: > 0 } ? Undone : run.Status;
+    private static string StatusOf(RunInfo run) => run is { Status: "failed", Compensated.Count: > 0 } ? Compensated : run.Status;
 
     private static string ResultOf(RunInfo run)
     {

@@ -7,7 +7,7 @@ namespace TicketTriage.Running;
 /// <param name="Submitted">Tickets handed in, those whose run was there before included.</param>
 /// <param name="Completed">Runs in which every step was done.</param>
 /// <param name="Failed">Runs that ended in any other way; partial ones too.</param>
-/// <param name="Compensated">Those among the failed in which a step was undone.</param>
+/// <param name="Compensated">The failed runs in which a step was compensated.</param>
 /// <param name="Effects">Lines of the refund ledger.</param>
 /// <param name="DuplicateEffects">Lines of the refund ledger that should not be there.</param>
 public sealed record Summary(int Submitted, int Completed, int Failed, int Compensated, int Effects, int DuplicateEffects)
