@@ -72,10 +72,15 @@ internal static class BackendsCommand
             options.SlowAfter,
             options.Weights,
             note,
-        }.WithExamples(
-            "coordination backends set openai --concurrency 40 --tokens-per-minute 2000000",
-            "coordination backends set openai --concurrency none --weight payments=3 --weight research=1"
-        );
+        }
+            .WithNotes(
+                "These values take precedence over those in code. Workers apply a change within a second.",
+                "Undeclared model endpoints are listed as model:HOST/PATH/MODEL. You can show and reset them, but not set their limits."
+            )
+            .WithExamples(
+                "coordination backends set openai --concurrency 40 --tokens-per-minute 2000000",
+                "coordination backends set openai --concurrency none --weight payments=3 --weight research=1"
+            );
         Invocation.Attach(
             command,
             terminal,
@@ -151,11 +156,9 @@ internal static class BackendsCommand
     private static Command Remove(Terminal terminal)
     {
         var (name, note) = (Name(), Note());
-        var command = new Command("remove", "Remove what `backends set` has stored. A declaration in code stays.")
-        {
-            name,
-            note,
-        }.WithExamples("coordination backends remove openai");
+        var command = new Command("remove", "Remove what `backends set` has stored. A declaration in code stays.") { name, note }
+            .WithNotes("Model calls that name the backend then fail, unless their program declares it.")
+            .WithExamples("coordination backends remove openai");
         Invocation.Attach(
             command,
             terminal,

@@ -24,10 +24,12 @@ internal static class AnswerCommand
             option,
             note,
             by,
-        }.WithExamples(
-            "coordination ballots answer 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 review --note \"third charge-back\"",
-            "coordination ballots answer 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 none"
-        );
+        }
+            .WithNotes("Tier T3 needs two people who agree. If one person answers none, no option is approved.")
+            .WithExamples(
+                "coordination ballots answer 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 review --note \"third charge-back\"",
+                "coordination ballots answer 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 none"
+            );
         Invocation.Attach(
             command,
             terminal,

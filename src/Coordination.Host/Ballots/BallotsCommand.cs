@@ -23,20 +23,38 @@ internal static class BallotsCommand
     private static Command Simulate(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "Policy, electorate and votes as JSON; - reads standard input." };
-        var command = new Command("simulate", "Apply a policy to votes from a file and explain the outcome. Needs no server.")
-        {
-            file,
-        }.WithExamples(
-            "coordination ballots simulate last-week.json",
-            "coordination ballots simulate last-week.json --json | jq .outcome",
-            """echo '{ "options": ["refund", "review"],""",
-            """        "electorate": [{ "voter": "a" }, { "voter": "b" }, { "voter": "c", "expertDomains": ["fraud"] }],""",
-            """        "flags": ["fraud"],""",
-            """        "votes": [{ "voter": "a", "choice": "refund" }, { "voter": "b", "choice": "refund" }, { "voter": "c", "choice": "review" }]""",
-            """      }' | coordination ballots simulate -""",
-            "",
-            "The ballot above uses the default policy, { \"rule\": \"majority\" }. Rules: " + string.Join(", ", PolicyJson.Rules.Keys) + "."
-        );
+        var command = new Command("simulate", "Apply a policy to votes from a file and explain the outcome. Needs no server.") { file }
+            .WithNotes(
+                "The file has the members policy, options, domain, flags, electorate, votes and deadlinePassed. Omitted members take their defaults.",
+                "policy accepts only the members of a policy that decide how votes are counted, from rule to silentVeto.",
+                "An elector has these members:",
+                "  voter            its name; required",
+                "  family           its model family; electors without one count as one family",
+                "  judged, correct  how many of its votes have a known outcome, and how many were right; these determine its weight",
+                "  brier            its Brier score, 0 (perfect) to 1; with 30 judged votes and 0.25 or less, its confident dissent counts",
+                "  vetoDomains      it may veto if one of these is the ballot's domain or among its flags; if the file has neither, any entry suffices",
+                "  expertDomains    it is an expert if one of these is among the ballot's flags",
+                "A vote has these members:",
+                "  voter            required",
+                "  choice           an option, ABSTAIN or RECUSED; required",
+                "  confidence       0 to 1; default 1",
+                "  veto             an object with reason and evidence; a veto needs both",
+                "  at               arrival time with its zone; a voter's earliest vote counts, and votes without a time come first, in file order",
+                "An invalid file exits with code 2. Votes that do not count are listed on standard error, and the exit code stays 0."
+            )
+            .WithExamples(
+                "coordination ballots simulate last-week.json",
+                "coordination ballots simulate last-week.json --json | jq .outcome",
+                """echo '{ "options": ["refund", "review"],""",
+                """        "electorate": [{ "voter": "a" }, { "voter": "b" }, { "voter": "c", "expertDomains": ["fraud"] }],""",
+                """        "flags": ["fraud"],""",
+                """        "votes": [{ "voter": "a", "choice": "refund" }, { "voter": "b", "choice": "refund" }, { "voter": "c", "choice": "review" }]""",
+                """      }' | coordination ballots simulate -""",
+                "",
+                "The ballot above uses the default policy, { \"rule\": \"majority\" }. Rules: "
+                    + string.Join(", ", PolicyJson.Rules.Keys)
+                    + "."
+            );
         Invocation.Attach(
             command,
             terminal,

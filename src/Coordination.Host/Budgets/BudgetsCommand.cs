@@ -54,10 +54,15 @@ internal static class BudgetsCommand
             per,
             mode,
             strict,
-        }.WithExamples(
-            "coordination budgets set agent triage --usd 20 --per hour",
-            "coordination budgets set team payments --usd 200 --tokens 50000000 --per day --mode warn"
-        );
+        }
+            .WithNotes(
+                "Give --usd, --tokens or both. A limit that you omit is removed.",
+                "Write decimals with a point, and no thousands separators."
+            )
+            .WithExamples(
+                "coordination budgets set agent triage --usd 20 --per hour",
+                "coordination budgets set team payments --usd 200 --tokens 50000000 --per day --mode warn"
+            );
         Invocation.Attach(
             command,
             terminal,
@@ -99,10 +104,9 @@ internal static class BudgetsCommand
 
     private static Command List(Terminal terminal)
     {
-        var command = new Command("list", "List budgets with their use, and open alerts with the commands that resolve them.").WithExamples(
-            "coordination budgets list",
-            "coordination budgets list --json"
-        );
+        var command = new Command("list", "List budgets with their use, and open alerts with the commands that resolve them.")
+            .WithNotes("It shows up to 1,000 budgets: those that hold steps, periodic ones, and those of runs used within a day.")
+            .WithExamples("coordination budgets list", "coordination budgets list --json");
         Invocation.Attach(
             command,
             terminal,
@@ -163,7 +167,9 @@ internal static class BudgetsCommand
             more.Usd,
             more.Tokens,
             note,
-        }.WithExamples($"coordination budgets raise {OfRun} --usd 5", "coordination budgets raise agent:triage/hour --tokens 1000000");
+        }
+            .WithNotes("If more than the limit was spent, the amount is added to what was spent.")
+            .WithExamples($"coordination budgets raise {OfRun} --usd 5", "coordination budgets raise agent:triage/hour --tokens 1000000");
         Invocation.Attach(
             command,
             terminal,

@@ -20,10 +20,25 @@ internal static class PricesCommand
         {
             Description = "A price list in the JSON format of LiteLLM or models.dev; - reads standard input.",
         };
-        var command = new Command("import", "Add or replace prices from a file. Invalid entries are named and left out.")
-        {
-            file,
-        }.WithExamples("coordination prices import model_prices_and_context_window.json", "coordination prices import - --json < api.json");
+        var command = new Command("import", "Add or replace prices from a file. Invalid entries are named and left out.") { file }
+            .WithNotes(
+                "It reads LiteLLM's model_prices_and_context_window.json and the api.json of models.dev, up to 32 MB and 50,000 entries.",
+                "The command downloads nothing, and keeps the prices of other models. A file without a usable price exits with code 2.",
+                "An entry for your own model: {\"house-model\":{\"input_cost_per_token\":3e-06,\"output_cost_per_token\":1.5e-05,\"max_output_tokens\":8192}}",
+                "From both formats it reads the prices of input, output, cached input, cache writes and long-context tiers, and the longest output.",
+                "From LiteLLM's it also reads one-hour cache writes, the tiers _priority and _flex, and web searches if all context sizes cost the same.",
+                "It skips entries that are not priced by token, and ignores separate rates for audio, reasoning, batches and requests.",
+                "A price of 0 often means unknown, so its entry is skipped. The exceptions are Ollama, LM Studio, names that end in :free or -free,",
+                "and the output of embedding and rerank models. To make another model free, set its price in code.",
+                "A cache price of 0 counts as absent, so those tokens cost the input price.",
+                "A tier inherits the prices that it omits. An inherited cache price keeps its ratio to the input price.",
+                "Models from models.dev are stored as provider/model. The bare name is stored too if all providers list the same price, or with the",
+                "maker's price: alibaba, anthropic, cohere, deepseek, google, minimax, mistral, moonshotai, openai, perplexity, xai or zai."
+            )
+            .WithExamples(
+                "coordination prices import model_prices_and_context_window.json",
+                "coordination prices import - --json < api.json"
+            );
         Invocation.Attach(
             command,
             terminal,

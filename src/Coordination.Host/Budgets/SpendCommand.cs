@@ -31,11 +31,16 @@ internal static class SpendCommand
             by,
             since,
             limit,
-        }.WithExamples(
-            "coordination spend",
-            "coordination spend --by team,model --since 30d",
-            "coordination spend --by day --since 2026-01-01 --json"
-        );
+        }
+            .WithNotes(
+                "A cost is \"unknown\" if no call in the group has a known cost, \"at least\" if only some have, and \"about\" if it includes estimates.",
+                "The total includes the groups beyond --limit. A call appears once a host has settled it, usually within a second."
+            )
+            .WithExamples(
+                "coordination spend",
+                "coordination spend --by team,model --since 30d",
+                "coordination spend --by day --since 2026-01-01 --json"
+            );
         Invocation.Attach(
             command,
             terminal,

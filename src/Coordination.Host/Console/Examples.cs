@@ -5,10 +5,18 @@ using System.Runtime.CompilerServices;
 
 namespace Coordination.Host.CommandLine;
 
-/// <summary>Lines shown under "Examples" in a command's help.</summary>
+/// <summary>The sections "Notes" and "Examples" of a command's help.</summary>
 internal static class Examples
 {
     private static readonly ConditionalWeakTable<Command, string[]> Known = [];
+    private static readonly ConditionalWeakTable<Command, string[]> Notes = [];
+
+    /// <summary>Adds what the descriptions of the command and its options have no room for, such as a file format.</summary>
+    public static Command WithNotes(this Command command, params string[] paragraphs)
+    {
+        Notes.AddOrUpdate(command, paragraphs);
+        return command;
+    }
 
     public static Command WithExamples(this Command command, params string[] lines)
     {
@@ -16,7 +24,7 @@ internal static class Examples
         return command;
     }
 
-    /// <summary>Adds the section to the help of the root and all below it.</summary>
+    /// <summary>Adds the sections to the help of the root and all below it.</summary>
     public static void ShowInHelp(Command root, Terminal terminal)
     {
         foreach (var option in root.Options.OfType<HelpOption>())
@@ -36,9 +44,16 @@ internal static class Examples
         public override int Invoke(ParseResult parseResult)
         {
             var exitCode = help.Invoke(parseResult);
-            if (Known.TryGetValue(parseResult.CommandResult.Command, out var lines))
+            var (command, output) = (parseResult.CommandResult.Command, parseResult.InvocationConfiguration.Output);
+            if (Notes.TryGetValue(command, out var paragraphs))
             {
-                var output = parseResult.InvocationConfiguration.Output;
+                output.WriteLine("Notes:");
+                foreach (var paragraph in paragraphs)
+                    output.WriteLine($"  {paragraph}");
+                output.WriteLine();
+            }
+            if (Known.TryGetValue(command, out var lines))
+            {
                 output.WriteLine("Examples:");
                 foreach (var line in lines)
                     output.WriteLine($"  {line}".TrimEnd());

@@ -35,11 +35,16 @@ internal static class RetryCommand
             rate,
             limit,
             by,
-        }.WithExamples(
-            "coordination dead-letters retry 17 18",
-            "coordination dead-letters retry --reason RETRY_BUDGET_EXHAUSTED --rate 5/s",
-            "coordination dead-letters retry --type step.execute.v1 --limit 100 --by anna"
-        );
+        }
+            .WithNotes(
+                "A bulk retry is an operation. If the command is killed, the operation is suspended.",
+                "After `operations resume`, a host that serves the monitor continues it."
+            )
+            .WithExamples(
+                "coordination dead-letters retry 17 18",
+                "coordination dead-letters retry --reason RETRY_BUDGET_EXHAUSTED --rate 5/s",
+                "coordination dead-letters retry --type step.execute.v1 --limit 100 --by anna"
+            );
         command.Validators.Add(result =>
         {
             var named = result.GetResult(ids) is { Tokens.Count: > 0 };

@@ -33,10 +33,23 @@ internal static class EffectsCommand
         var status = new Option<string?>("--status") { Description = "Show only effects with this status.", HelpName = "STATUS" };
         status.AcceptOnlyFromAmong(Statuses);
         var limit = CommonOptions.Limit();
-        var command = new Command("list", "List effects, most recently changed first.") { run, status, limit }.WithExamples(
-            "coordination effects list --status indoubt",
-            "coordination effects list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
-        );
+        var command = new Command("list", "List effects, most recently changed first.") { run, status, limit }
+            .WithNotes(
+                "An effect that was never called is not listed. The statuses are:",
+                "  open       a call is in flight, or was interrupted and no worker has taken over yet",
+                "  succeeded  the effect happened",
+                "  failed     it failed permanently",
+                "  retryable  it has not happened and may be retried",
+                "  unknown    the call's outcome is unknown; the effect's class determines what happens next",
+                "  accepted   the target accepted the call, but the probe has not confirmed its completion",
+                "  indoubt    it waits for `effects resolve`, even after the run has ended",
+                "  notdone    a person or the target confirmed that it did not happen; it may be called again",
+                "  givenup    a person answered compensate; the outcome remains unknown"
+            )
+            .WithExamples(
+                "coordination effects list --status indoubt",
+                "coordination effects list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
+            );
         Invocation.Attach(
             command,
             terminal,
@@ -103,10 +116,16 @@ internal static class EffectsCommand
             verdict,
             result,
             note,
-        }.WithExamples(
-            "coordination effects resolve 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 K7QX happened --result '{\"receipt\":\"r-17\"}'",
-            "coordination effects resolve 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 K7QX did-not-happen --note \"not in the provider's list\""
-        );
+        }
+            .WithNotes(
+                "happened gives the agent the result. If the call returns a value and --result is missing or invalid, you are asked again.",
+                "did-not-happen repeats the call. After the run has ended, both verdicts only update the record.",
+                "compensate also compensates a run that has ended. The journal records your operating system user name."
+            )
+            .WithExamples(
+                "coordination effects resolve 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 K7QX happened --result '{\"receipt\":\"r-17\"}'",
+                "coordination effects resolve 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 K7QX did-not-happen --note \"not in the provider's list\""
+            );
         Invocation.Attach(
             command,
             terminal,

@@ -40,9 +40,12 @@ internal static class JournalCommand
     private static Command Verify(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("verify", "Check that no journal record of a run was changed, removed or inserted.") { id }.WithExamples(
-            "coordination journal verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
-        );
+        var command = new Command("verify", "Check that no journal record of a run was changed, removed or inserted.") { id }
+            .WithNotes(
+                "It also detects truncation, and exits with code 1 at the first wrong record.",
+                "The tables' owner could rewrite the entire hash chain. To detect that, store the printed record count elsewhere and compare it periodically."
+            )
+            .WithExamples("coordination journal verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55");
         Invocation.Attach(
             command,
             terminal,

@@ -135,7 +135,14 @@ internal static class LocksCommand
                 run,
                 options.Tenant,
                 options.Note,
-            }.WithExamples("coordination locks release account/17 --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --note \"the agent hangs\""),
+            }
+                .WithNotes(
+                    "A running host takes all of the holder's locks. The command fails if that run no longer holds the lock, so it cannot stop the next holder.",
+                    "If the holder is in doubt, the lock stays closed for LockDelay. A step that no worker has started asks for the lock again."
+                )
+                .WithExamples(
+                    "coordination locks release account/17 --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --note \"the agent hangs\""
+                ),
             terminal,
             async (invocation, cancellationToken) =>
             {

@@ -38,10 +38,12 @@ internal static class ExportCommand
             step,
             unfinished,
             agent,
-        }.WithExamples(
-            "coordination runs export 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --to incidents/ticket-4711.json",
-            "coordination runs export --unfinished --agent claim --to in-flight"
-        );
+        }
+            .WithNotes("--unfinished writes one file per run, and then the manifest coordination-export.json. Each export is audited.")
+            .WithExamples(
+                "coordination runs export 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --to incidents/ticket-4711.json",
+                "coordination runs export --unfinished --agent claim --to in-flight"
+            );
         command.Validators.Add(result =>
         {
             var hasRun = result.GetResult(id) is { Tokens.Count: > 0 };

@@ -102,13 +102,17 @@ internal static class RunsCommand
             Description = "Show only runs that match this query of the monitor.",
             HelpName = "QUERY",
         };
-        var command = new Command("list", "List runs, newest first.") { status, query, limit }.WithExamples(
-            "coordination runs list",
-            "coordination runs list --status failed --status expired --limit 200",
-            "coordination runs list --status waiting",
-            "coordination runs list --query label:customer=17",
-            "coordination runs list --json"
-        );
+        var command = new Command("list", "List runs, newest first.") { status, query, limit }
+            .WithNotes(
+                "In --query, label, started, ended and the statuses of RunInfo always work. The other fields need a monitor that keeps its run list current."
+            )
+            .WithExamples(
+                "coordination runs list",
+                "coordination runs list --status failed --status expired --limit 200",
+                "coordination runs list --status waiting",
+                "coordination runs list --query label:customer=17",
+                "coordination runs list --json"
+            );
         Invocation.Attach(
             command,
             terminal,
@@ -182,16 +186,15 @@ internal static class RunsCommand
         var id = RunId();
         var history = new Option<bool>("--history") { Description = "Also show every state transition." };
         var transcript = new TranscriptOptions();
-        var command = new Command("show", "Show a run with its steps and its cost.")
-        {
-            id,
-            history,
-            transcript.Step,
-            transcript.All,
-        }.WithExamples(
-            "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history",
-            "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --step support"
-        );
+        var command = new Command("show", "Show a run with its steps and its cost.") { id, history, transcript.Step, transcript.All }
+            .WithNotes(
+                "It also prints the parent step, the first 100 child runs, up to 50 messages, and the commands that end a wait.",
+                "Reading a transcript is audited. With --json, transcripts are in the member transcript."
+            )
+            .WithExamples(
+                "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --history",
+                "coordination runs show 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --step support"
+            );
         Invocation.Attach(
             command,
             terminal,

@@ -79,13 +79,19 @@ internal static class SubmitCommand
             startAt,
             wait,
             timeout,
-        }.WithExamples(
-            "coordination submit plan.json",
-            "coordination submit plan.json --wait --timeout 120 --json",
-            "coordination submit plan.json --budget 5",
-            "coordination submit plan.json --start-at 2h",
-            "generate-plan | coordination submit - --scope ticket/4711"
-        );
+        }
+            .WithNotes(
+                "The command prints each problem of the plan with its path. The host validates the plan again, because it knows the agent types.",
+                "Without --wait, the command waits up to ten seconds for the host to accept or reject the run.",
+                "A step's decision needs policy, question, allow and others (1 to 20 options). It may have safeOption, tier, flags and evidence."
+            )
+            .WithExamples(
+                "coordination submit plan.json",
+                "coordination submit plan.json --wait --timeout 120 --json",
+                "coordination submit plan.json --budget 5",
+                "coordination submit plan.json --start-at 2h",
+                "generate-plan | coordination submit - --scope ticket/4711"
+            );
         Invocation.Attach(
             command,
             terminal,

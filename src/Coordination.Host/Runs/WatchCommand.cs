@@ -31,11 +31,18 @@ internal static class WatchCommand
             id,
             feed,
             after,
-        }.WithExamples(
-            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
-            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints only the final state)",
-            "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --feed --json"
-        );
+        }
+            .WithNotes(
+                "Text is printed in lines of up to 100 characters, each after its step and a |. Control characters become ?.",
+                "Reading text is audited, so a read-only connection shows none.",
+                "Only --feed works under a team's login, where it is not audited, and only --feed waits through a database outage.",
+                "If --feed is interrupted, it prints the command that continues it."
+            )
+            .WithExamples(
+                "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
+                "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json   (prints only the final state)",
+                "coordination runs watch 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --feed --json"
+            );
         Invocation.Attach(
             command,
             terminal,
