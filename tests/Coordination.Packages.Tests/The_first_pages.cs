@@ -71,6 +71,17 @@ public sealed partial class The_first_pages : IAsyncDisposable
         Write("Greetings/Program.cs", program);
         var printed = ManualBlock.Of("docs/start/first-agent.md").First(block => block.Mark == "text").Text;
         (await TypeAsync(here, "dotnet run")).TrimEnd().ShouldEndWith(printed.TrimEnd());
+        (await TypeAsync(here, $"echo y | {page.Next("A-2")}")).ShouldContain("Refunded 2500 cents.");
+
+        var slow = Open("Greetings");
+        slow.Leave($"echo y | {page.Next("SLOW_BANK")}");
+        await SaysAsync(slow, "Now run: ");
+        await TypeAsync(here, slow.Output.Split("Now run: ")[1].Split('\n')[0]);
+        await PlayAsync(here, page.Next("already paid"));
+
+        await TypeAsync(here, page.Next("dotnet new xunit"));
+        Write("Greetings.Tests/UnitTest1.cs", page.File("UnitTest1.cs"));
+        await TypeAsync(here, page.Next("dotnet test"));
 
         await HostAsync("Greetings", page.Next("coordination host"));
         var inMemory = program.Split('\n').Single(line => line.Contains("UseInMemory", StringComparison.Ordinal));
@@ -78,6 +89,10 @@ public sealed partial class The_first_pages : IAsyncDisposable
             .Of("docs/start/first-agent.md")
             .Single(block => block.Text.Contains(".UseRabbitMq(", StringComparison.Ordinal))
             .Text;
+        var loop = program[
+            program.IndexOf("while (", StringComparison.Ordinal)..program.IndexOf("Refund refund", StringComparison.Ordinal)
+        ];
+        program = program.Replace(loop, "", StringComparison.Ordinal);
         Write("Greetings/Program.cs", program.Replace(inMemory, onServers, StringComparison.Ordinal));
         (await TypeAsync(here, page.Next("greetings.env"))).TrimEnd().ShouldEndWith(printed.TrimEnd());
         await TypeAsync(here, "cd ..");

@@ -18,7 +18,7 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
 
     [Fact]
     public async Task Begin_with_one_that_also_runs_as_a_file_based_app() =>
-        (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("Welcome, Ada.");
+        (await folder.RunAsFileAsync("docs/start/first-agent.md")).ShouldContain("Refunded 700 cents.");
 
     [Theory]
     [InlineData("System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported")]
@@ -91,7 +91,12 @@ public sealed class The_programs_of_the_manual(The_programs_of_the_manual.Folder
                 "app.cs",
                 $"#:package Coordination.Sagas@{version}\n#:package Coordination.Workers@{version}\n{program}"
             );
-            return outside.RunAsync("dotnet", "run", "--artifacts-path", Path.Combine(outside.Folder, "app"), "--file", file);
+            // The built program shares this folder's database, so this one takes another order.
+            string[] complaint = ["A-9", "Refund 700 cents."];
+            return outside.RunAsync(
+                "dotnet",
+                ["run", "--artifacts-path", Path.Combine(outside.Folder, "app"), "--file", file, "--", .. complaint]
+            );
         }
 
         /// <summary>Runs a program with a feature switch of the runtime turned off.</summary>

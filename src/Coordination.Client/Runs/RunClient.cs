@@ -147,6 +147,10 @@ public sealed partial class RunClient
 #pragma warning restore RS0026
 
     /// <summary>Requests cancellation of a run. With <paramref name="force"/>, the run does not wait for running agents.</summary>
+    /// <remarks>
+    /// Returns before the run has ended. The tokens of running agents fire, child runs are cancelled, and completed steps are compensated
+    /// unless the run has passed its pivot. A run that has already ended is unaffected, so wait for the run to learn its status.
+    /// </remarks>
     public async Task CancelAsync(
         Guid runId,
         string requestedBy,

@@ -1,4 +1,3 @@
-using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
@@ -23,92 +22,12 @@ internal static class Code_of_the_manual
 {
     internal static class Start
     {
-        public record Visitor(string Name);
-
-        public record Greeting(string Text);
-
-        static partial class Agents
-        {
-            public static AgentContract<Visitor, Greeting> Greeter { get; } = new("greeter");
-        }
-
-        record Text(string Value);
-
-        record Count(int Words);
-
-        static partial class Agents
-        {
-            public static AgentContract<Text, Count> Counter { get; } = new("counter");
-        }
-
-        class Counter : IAgent<Text, Count>
-        {
-            public Task<Count> ExecuteAsync(Text text, AgentContext context, CancellationToken cancellationToken) =>
-                Task.FromResult(new Count(text.Value.Split(' ').Length));
-        }
-
-        public static async Task SecondAsync(RunClient runs)
-        {
-            var plan = Plan.Named("greeting");
-            var greet = plan.AddStep("greet", Agents.Greeter, new Visitor("Ada"));
-            var count = plan.AddStep("count", Agents.Counter, () => new Text(greet.Output.Text));
-            var ended = await runs.WaitAsync(await runs.SubmitAsync(plan), TimeSpan.FromSeconds(30));
-            Console.WriteLine(ended.Output(count).Words);
-        }
-
         public static void OnServers(HostApplicationBuilder builder)
         {
             builder.Services.AddCoordination(c =>
                 c.UseRabbitMq(builder.Configuration["Coordination:Broker"]!).UsePostgres(builder.Configuration["Coordination:Database"]!)
             );
-            builder.Services.AddAgent<Counter>(Agents.Counter);
         }
-
-        public static void Alone(HostApplicationBuilder builder) =>
-            builder.Services.AddCoordinationClient("Host=localhost;Database=coordination;Username=postgres;Password=secret");
-
-        public static async Task<Guid> TwiceAsync(RunClient runs, Visitor visitor, string requestId)
-        {
-            var run = await runs.SubmitAsync(Agents.Greeter, visitor, new() { IdempotencyKey = requestId });
-            return run;
-        }
-
-        public static async Task<RunInfo> CancelAsync(RunClient runs, RunHandle<Greeting> run)
-        {
-            await runs.CancelAsync(run, requestedBy: "ana", note: "ordered by mistake");
-            var ended = await runs.WaitAsync(run.RunId, TimeSpan.FromMinutes(1));
-            return ended;
-        }
-
-        public static async Task ActAsync(Purchase order, Bank bank, AgentContext context)
-        {
-            await context.Effect(Refund, new { order = order.Id }, (key, token) => bank.RefundAsync(key, order, token));
-        }
-
-        private static readonly EffectTool Refund = new("refund", EffectClass.Keyed) { Scope = ["order"] };
-    }
-
-    internal static class FirstBallot
-    {
-        enum Verdict
-        {
-            Refund,
-            Review,
-        }
-
-        class Decider : IAgent<RefundCase, Decision>
-        {
-            public async Task<Decision> ExecuteAsync(RefundCase refund, AgentContext context, CancellationToken cancellationToken)
-            {
-                var vote = await context.VoteAsync<Verdict>("vote", policy: "refund", "Refund at once?", refund, cancellationToken);
-                return new Decision(Approved: vote.Choice is Verdict.Refund);
-            }
-        }
-
-        record Decision(bool Approved);
-
-        public static void Register(IServiceCollection services) =>
-            services.AddAgent<Decider>(new AgentContract<RefundCase, Decision>("decider"));
     }
 
     internal static class Consensus
