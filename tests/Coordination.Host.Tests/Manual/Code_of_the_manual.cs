@@ -99,23 +99,6 @@ internal static class Code_of_the_manual
             public Task CompensateAsync(Stay stay, Reservation made, AgentContext context, CancellationToken cancellationToken) =>
                 context.Effect("cancel", EffectClass.Idempotent, made, (_, token) => booking.CancelAsync(made.Id, token));
         }
-
-        public sealed class Post(Desk desk) : IAgent<Letter, Reply>
-        {
-            public async Task<Reply> ExecuteAsync(Letter letter, AgentContext context, CancellationToken cancellationToken)
-            {
-                var draft = await WriteAsync(letter, context);
-                await context.ReportProgressAsync(50, "drafted", cancellationToken);
-                if (!context.AskPerson<bool>("post", $"Post this answer to {letter.From}? {draft}"))
-                    return new Reply("");
-                if (!desk.IsOpen)
-                    throw new TransientFailure("The desk is closed.") { RetryAfter = TimeSpan.FromHours(1) };
-                return new Reply(draft);
-            }
-
-            private static Task<string> WriteAsync(Letter letter, AgentContext context) =>
-                context.Read("draft", letter, _ => Task.FromResult(letter.From));
-        }
     }
 
     internal static class Operating
@@ -189,12 +172,6 @@ internal static class Code_of_the_manual
     public sealed record Stay(int Nights);
 
     public sealed record Reservation(string Id);
-
-    public sealed record Letter(string From);
-
-    public sealed record Reply(string Text);
-
-    public sealed record Desk(bool IsOpen);
 
     public abstract class Bank
     {
