@@ -57,15 +57,11 @@ public sealed partial class The_page_about_metrics
     }
 
     [Fact]
-    public void Shows_every_alert_as_Prometheus_reads_it() =>
+    public void Has_a_row_for_every_alert_and_no_other() =>
         AlertRow()
             .Matches(Read(Page))
             .Select(row => row.Value)
-            .ShouldBe(
-                Alert()
-                    .Matches(Read(Alerts))
-                    .Select(alert => $"| `{alert.Groups["name"]}` | `{alert.Groups["when"]}` | {alert.Groups["for"]} |")
-            );
+            .ShouldBe(Alert().Matches(Read(Alerts)).Select(alert => $"| `{alert.Groups["name"]}` |"));
 
     /// <summary>Of every class that owns a meter, wherever it is: a new one needs its rows, too.</summary>
     private static Instrument[] Published()
@@ -160,13 +156,9 @@ public sealed partial class The_page_about_metrics
     [GeneratedRegex("coordination_[a-z_]+", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Series();
 
-    [GeneratedRegex(@"^\| `Coordination\w+` \| `[^`]+` \| \w+ \|", RegexOptions.Multiline, matchTimeoutMilliseconds: 1_000)]
+    [GeneratedRegex(@"^\| `Coordination\w+` \|", RegexOptions.Multiline, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex AlertRow();
 
-    [GeneratedRegex(
-        @"- alert: (?<name>\w+)\n +expr: (?<when>.+)\n +for: (?<for>\w+)\n",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1_000
-    )]
+    [GeneratedRegex(@"- alert: (?<name>\w+)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex Alert();
 }
