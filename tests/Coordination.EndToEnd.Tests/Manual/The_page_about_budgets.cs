@@ -14,6 +14,7 @@ namespace Coordination.EndToEnd.Tests.Manual;
 public sealed class The_page_about_budgets : IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(60);
+    private static readonly AgentContract<Audit, Findings> Auditing = new("auditor");
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("budgets-");
     private readonly DollarModel model = new();
     private IHost host = null!;
@@ -46,7 +47,8 @@ public sealed class The_page_about_budgets : IAsyncLifetime
     [Fact]
     public async Task A_run_is_held_at_its_budget_and_goes_on_after_a_raise_without_paying_twice()
     {
-        var plan = Plan.Named("audit").Budget(usd: 5m).Step("all", "auditor", new Audit(Chapters: 7));
+        var plan = Plan.Named("audit").Budget(usd: 5m);
+        plan.AddStep("all", Auditing, new Audit(Chapters: 7));
         var runId = await Runs.SubmitAsync(plan, cancellationToken: Cancel);
 
         await HeldAsync($"run:{runId}");

@@ -74,8 +74,7 @@ public sealed partial class The_page_about_effects
         await context.Ask<Claim>(
             model,
             [new(ChatRole.System, "How much does the customer want back?"), new(ChatRole.User, letter)],
-            claim => claim.Cents > order.Cents ? "It is more than was paid." : null,
-            price: new ModelPrice(InputPerMillion: 3_000_000, OutputPerMillion: 15_000_000)
+            claim => claim.Cents > order.Cents ? "It is more than was paid." : null
         );
 
     public static async Task<string> TalkAsync(string letter, Shop shop, IChatClient model, AgentContext context)
