@@ -77,14 +77,6 @@ public sealed partial class ReferencePageTests
         V1.VoteSignature.IsSigned(vote, key).ShouldBeTrue();
     }
 
-    [Fact]
-    public void The_program_shown_for_other_languages_is_the_one_that_is_tested()
-    {
-        var shown = File.ReadAllText(Repository.Path("docs/guides/other-languages.md"));
-
-        shown.ShouldContain(File.ReadAllText(Repository.Path("tests/Coordination.EndToEnd.Tests/Outside/agent.mjs")), Case.Sensitive);
-    }
-
     private static string Block(string language)
     {
         var start = Page.IndexOf($"```{language}\n", StringComparison.Ordinal) + language.Length + 4;

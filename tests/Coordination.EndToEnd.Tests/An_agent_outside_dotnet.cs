@@ -9,7 +9,7 @@ using Coordination.Workers;
 
 namespace Coordination.EndToEnd.Tests;
 
-/// <summary>Outside/agent.mjs, the program for Node.js that docs/guides/other-languages.md shows: it has no library.</summary>
+/// <summary>Outside/agent.mjs, the program for Node.js that docs/guides/other-languages.md runs: it has no library.</summary>
 [Trait("needs", "servers")]
 public sealed class An_agent_outside_dotnet : IDisposable
 {
