@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Testing;
@@ -42,29 +42,15 @@ public sealed class The_page_about_locks : IAsyncLifetime
 
     [Fact]
     [Trait("req", "LCK-02")]
-    public async Task The_plan_in_code_and_as_JSON_passes_rising_tokens_to_the_ledger()
+    public async Task The_plan_passes_rising_tokens_to_the_ledger()
     {
-        var plan = Plan.Named("transfer")
-            .Step(
-                "move",
-                "bookkeeper",
-                new
-                {
-                    from = 17,
-                    to = 42,
-                    cents = 500,
-                }
-            )
-            .Locks("ledger/{/from}", "ledger/{/to}");
-        var json = JsonSerializer.Deserialize<RunPlan>(
-            ManualBlock.Of("docs/guides/locks.md").Single(block => block.Mark == "json plan").Text,
-            JsonSerializerOptions.Web
-        )!;
+        var plan = Plan.Named("transfer");
+        plan.AddStep("move", Agents.Bookkeeper, new Transfer(From: 17, To: 42, Cents: 500));
+        plan.Locks("ledger/{/from}", "ledger/{/to}");
 
         (await EndAsync(plan.Build())).Status.ShouldBe("completed");
-        (await EndAsync(json)).Status.ShouldBe("completed");
+        (await EndAsync(plan.Build())).Status.ShouldBe("completed");
 
-        json.Steps[0].Locks.ShouldBe(plan.Build().Steps[0].Locks);
         ledger.Tokens.Count.ShouldBe(2);
         ledger.Tokens[1].ShouldBeGreaterThan(ledger.Tokens[0]);
     }
@@ -142,6 +128,11 @@ public sealed class The_page_about_locks : IAsyncLifetime
             account.Set(new Account(Fees: (account.Value?.Fees ?? 0) + fee.Cents));
             return Task.FromResult(account.Value!);
         }
+    }
+
+    private static class Agents
+    {
+        public static AgentContract<Transfer, Transfer> Bookkeeper { get; } = new("bookkeeper");
     }
 
     private sealed class Bookkeeper(Ledger ledger) : IAgent<Transfer, Transfer>

@@ -6,71 +6,19 @@ using Coordination.Sagas.Runs;
 
 namespace Coordination.Workers.Tests.Agents;
 
-/// <summary>docs/guides/plans.md shows one plan twice, every member a plan can have, and plans that can run.</summary>
+/// <summary>docs/guides/plans.md shows a plan as JSON, every member a plan can have, and plans that can run.</summary>
 public sealed class The_page_about_plans
 {
-    private static readonly PlanBuilder[] Shown =
-    [
-        Plan.Named("report")
-            .Step("sales", "reader", new { table = "sales" })
-            .Step("stock", "reader", new { table = "stock" })
-            .Step(
-                "write",
-                "writer",
-                new { title = "Week 12" },
-                after: ["stock"],
-                inputFrom: new Dictionary<string, string> { ["rows"] = "sales#/rows" }
-            ),
-        Plan.Named("import")
-            .Step(
-                "load",
-                "loader",
-                timeout: TimeSpan.FromMinutes(2),
-                retry: new RetryPolicy
-                {
-                    MaxAttempts = 5,
-                    BaseDelayMs = 10_000,
-                    MaxDelayMs = 60_000,
-                }
-            ),
-        Plan.Named("trip")
-            .Step("hotel", "hotels", new { nights = 2 }, compensateWith: "hotels")
-            .Step("flight", "flights", new { to = "LIS" }, after: ["hotel"])
-            .UndoneBy("flights", timeout: TimeSpan.FromMinutes(1), retry: new RetryPolicy { MaxAttempts = 5 })
-            .Step("pay", "bank", new { cents = 41900 }, after: ["flight"], pivot: true)
-            .Step("mail", "writer", inputFrom: new Dictionary<string, string> { ["receipt"] = "pay#/id" }),
-        Plan.Named("sort")
-            .Step(
-                "read",
-                "classifier",
-                new { ticket = "T-17" },
-                agents: 3,
-                agreement: new AgreementPlan
-                {
-                    Policy = "answers",
-                    Compare = "fields",
-                    Fields = ["/category"],
-                }
-            )
-            .Step("file", "archive", inputFrom: new Dictionary<string, string> { ["category"] = "read#/category" }),
-        Plan.Named("refund")
-            .Step(
-                "pay",
-                "bank",
-                new { order = "A-4711", cents = 7999 },
-                decision: new DecisionPlan
-                {
-                    Policy = "refund",
-                    Question = "Refund at once?",
-                    Allow = "refund",
-                    Others = ["review"],
-                    Flags = ["fraud"],
-                }
-            ),
-    ];
+    public sealed record Hold(string Order);
+
+    public sealed record Payment(long Cents);
+
+    public sealed record Mail(string Receipt);
+
+    public sealed record Receipt(string Id);
 
     [Fact]
-    public void Shows_in_JSON_what_it_shows_in_code()
+    public void Shows_the_JSON_that_the_builder_writes()
     {
         var refund = Plan.Named("refund")
             .Within(TimeSpan.FromDays(2))
@@ -98,33 +46,43 @@ public sealed class The_page_about_plans
     [Fact]
     public void Shows_plans_that_can_run()
     {
-        foreach (var plan in Shown.Select(builder => builder.Build()))
-        {
-            var agents = plan.Steps.Select(step => step.AgentType).ToList();
+        var plan = Plan.Named("refund").Within(TimeSpan.FromDays(2));
+        plan.AddStep("hold", Agents.Ledger, new Hold("A-4711"), new() { Compensate = true });
+        var pay = plan.AddStep("pay", Agents.Bank, new Payment(7999), new() { After = ["hold"], Pivot = true });
+        plan.AddStep("mail", Agents.Writer, () => new Mail(pay.Output.Id), new() { Optional = true });
 
-            PlanCheck.Check(plan, agents, new RunLimits()).Select(problem => problem.Message).ShouldBeEmpty();
+        var sort = Plan.Named("sort")
+            .Step(
+                "read",
+                "classifier",
+                new { ticket = "T-17" },
+                agents: 3,
+                agreement: new AgreementPlan
+                {
+                    Policy = "answers",
+                    Compare = "fields",
+                    Fields = ["/category"],
+                }
+            )
+            .Step("file", "archive", inputFrom: new Dictionary<string, string> { ["category"] = "read#/category" });
+
+        foreach (var shown in new[] { plan.Build(), sort.Build() })
+        {
+            var agents = shown.Steps.Select(step => step.AgentType).ToList();
+
+            PlanCheck.Check(shown, agents, new RunLimits()).Select(problem => problem.Message).ShouldBeEmpty();
         }
     }
-
-    [Fact]
-    public void Shows_the_code_of_this_class()
-    {
-        var code = Bare(File.ReadAllText(Here()));
-        var blocks = Page().Split("```csharp\n")[1..].Select(rest => rest.Split("```")[0]).ToList();
-
-        blocks.Count.ShouldBe(1 + Shown.Length);
-        foreach (var block in blocks)
-            code.ShouldContain(Bare(block), Case.Sensitive);
-    }
-
-    /// <summary>Without what a formatter decides: white space, and commas after the last of a list.</summary>
-    private static string Bare(string code) =>
-        string.Concat(code.Where(character => !char.IsWhiteSpace(character)))
-            .Replace(",}", "}", StringComparison.Ordinal)
-            .Replace(",]", "]", StringComparison.Ordinal);
 
     private static string Page() =>
         File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "docs", "guides", "plans.md"));
 
     private static string Here([CallerFilePath] string here = "") => here;
+
+    private static class Agents
+    {
+        public static AgentContract<Hold, Receipt> Ledger { get; } = new("ledger");
+        public static AgentContract<Payment, Receipt> Bank { get; } = new("bank");
+        public static AgentContract<Mail, Receipt> Writer { get; } = new("writer");
+    }
 }

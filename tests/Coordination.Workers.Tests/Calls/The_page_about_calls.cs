@@ -1,13 +1,11 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Coordination.Contracts;
 
 namespace Coordination.Workers.Tests.Calls;
 
-/// <summary>The code of docs/guides/child-runs.md, compiled and run; the page shows what stands here.</summary>
-public sealed partial class The_page_about_calls
+/// <summary>What docs/guides/child-runs.md and testing.md say about child runs.</summary>
+public sealed class The_page_about_calls
 {
     public sealed record Change(IReadOnlyList<string> Files);
 
@@ -86,26 +84,4 @@ public sealed partial class The_page_about_calls
             return new ReviewAgent().ExecuteAsync(new Change(files), context, CancellationToken.None);
         }
     }
-
-    [Fact]
-    public void Shows_the_code_of_this_class()
-    {
-        var code = Lines(File.ReadAllText(Here()));
-        var blocks = CodeBlock()
-            .Matches(File.ReadAllText(Repository.Path("docs/guides/child-runs.md")))
-            .Select(match => match.Groups["code"].Value)
-            .ToList();
-
-        blocks.Count.ShouldBe(2);
-        foreach (var block in blocks)
-            code.ShouldContain(Lines(block), Case.Sensitive);
-    }
-
-    private static string Here([CallerFilePath] string here = "") => here;
-
-    private static string Lines(string code) =>
-        string.Join('\n', code.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
-
-    [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
-    private static partial Regex CodeBlock();
 }

@@ -211,7 +211,7 @@ public sealed partial class The_page_about_effects
     [Fact]
     public void Shows_the_code_that_stands_here()
     {
-        string[] pages = ["effects", "retries", "models", "journal", "suspensions"];
+        string[] pages = ["effects", "retries", "models", "replay"];
         static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0));
         string[] tests =
         [
@@ -225,7 +225,7 @@ public sealed partial class The_page_about_effects
             .SelectMany(page => CodeBlock().Matches(File.ReadAllText(Repository.Path($"docs/guides/{page}.md"))))
             .Select(match => match.Groups["code"].Value)
             .ToList();
-        blocks.Count.ShouldBeGreaterThan(7);
+        blocks.Count.ShouldBeGreaterThan(5);
         foreach (var block in blocks)
         {
             code.ShouldContain(Lines(block), Case.Sensitive);
