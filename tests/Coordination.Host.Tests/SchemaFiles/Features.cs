@@ -19,7 +19,7 @@ internal static class Features
         ["feed"] = "feed_*",
         ["locks"] = "lock_* fencing_token shared_record record_check record_put record_read coord_v1_locks coord_v1_records",
         ["mailbox"] = "run_message message_*",
-        ["messaging"] = "*inbox* outbox redelivery *_meta coord_v1_outbox coord_v1_timers",
+        ["messaging"] = "*inbox* outbox redelivery coord_v1_outbox coord_v1_timers",
         ["migrations"] = "__migrations_* pending_upgrade",
         ["monitor"] = "monitor_count monitor_figure* monitor_projection monitor_run* monitor_secret",
         ["notifications"] = "monitor_matter monitor_notice monitor_turn",
