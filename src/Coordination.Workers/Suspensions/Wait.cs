@@ -51,8 +51,14 @@ internal abstract record Wait(string Reason, string For)
 
     /// <summary>The end of any of these child runs wakes the step.</summary>
     internal sealed record ChildRuns(IReadOnlyList<string> Names)
-        : Wait(WaitReason.ChildRuns, Names is [var name] ? $"run '{name}'" : $"{Names.Count} runs: {string.Join(", ", Names)}")
+        : Wait(WaitReason.ChildRuns, Names is [var name] ? $"run '{name}'" : $"{Names.Count} runs: {FirstOf(Names)}")
     {
+        /// <summary>Each suspension stores this text several times, so it must not grow with the number of child runs.</summary>
+        private const int MaxNamed = 8;
+
+        private static string FirstOf(IReadOnlyList<string> names) =>
+            string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? " and others" : "");
+
         public override bool IsAwaited => true;
     }
 
