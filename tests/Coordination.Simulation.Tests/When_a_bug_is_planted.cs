@@ -8,12 +8,15 @@ public sealed class When_a_bug_is_planted
     // Finding these takes more seeds than finding all the others.
     private static readonly string[] Rare = ["guards-without-effect", "claim-without-lease", "lease-shorter-than-publish"];
 
+    /// <summary>The ordinary run tries every fourth of the others.</summary>
+    private static readonly string[] Sample = [.. Bugs.All.Keys.Except(Rare).Where((_, index) => index % 4 == 0)];
+
     [Fact]
-    public Task It_is_found() => ShouldBeFoundAsync([.. Bugs.All.Keys.Except(Rare)]);
+    public Task It_is_found() => ShouldBeFoundAsync(Sample);
 
     [Fact]
     [Trait("long", "simulation")]
-    public Task It_is_found_although_few_seeds_show_it() => ShouldBeFoundAsync(Rare);
+    public Task It_is_found_although_few_seeds_show_it() => ShouldBeFoundAsync([.. Bugs.All.Keys.Except(Sample)]);
 
     private static async Task ShouldBeFoundAsync(string[] bugs)
     {

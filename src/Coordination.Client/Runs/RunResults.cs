@@ -100,7 +100,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
         return parked is [var letter, ..] ? throw letter.Told() : (run, null);
     }
 
-    /// <summary>Resolves the run's stored outputs, the smallest first, up to the size limit. As in the terminal event, the rest are omitted.</summary>
+    /// <summary>Resolves the run's stored outputs, the smallest first, up to the size limit. The rest are omitted.</summary>
     public async Task<RunInfo> WholeAsync(RunInfo run, CancellationToken cancellationToken)
     {
         if (!run.HasReferences)

@@ -51,10 +51,11 @@ internal static class MigrateCommand
                 services.AddHosted(settings);
                 await using var provider = services.BuildServiceProvider();
                 var migrator = provider.GetRequiredService<SchemaMigrator>();
-                if (invocation.Arguments.GetValue(check))
-                    return Report(invocation, await migrator.PendingAsync(cancellationToken));
-                var code = await ApplyAsync(invocation, settings, migrator, cancellationToken);
-                await FinishAsync(invocation, settings, invocation.Arguments.GetValue(finish), cancellationToken);
+                var code = invocation.Arguments.GetValue(check)
+                    ? Report(invocation, await migrator.PendingAsync(cancellationToken))
+                    : await ApplyAsync(invocation, settings, migrator, cancellationToken);
+                if (code == ExitCode.Ok)
+                    await FinishAsync(invocation, settings, invocation.Arguments.GetValue(finish), cancellationToken);
                 return code;
             }
         );

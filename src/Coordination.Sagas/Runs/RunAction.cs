@@ -104,6 +104,9 @@ public sealed record Decision
 
     /// <summary>For how long from now a held step has paused the run's limits. The calling run then pauses too.</summary>
     internal TimeSpan? PausedFor { get; init; }
+
+    /// <summary>All final outputs, if the decision ends the run as completed or partial. The terminal event may carry fewer.</summary>
+    internal IReadOnlyDictionary<string, JsonElement>? Outputs { get; init; }
 }
 
 /// <summary>What a decision may know besides state and message.</summary>

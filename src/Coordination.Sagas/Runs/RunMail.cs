@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -317,25 +316,6 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
 
     public static IReadOnlyList<Problem> Conflict(Decision decision) =>
         decision.Actions.OfType<RunAction.Publish>().Select(p => p.Message).OfType<RunRejected>().Single().Problems;
-
-    /// <summary>The outputs a terminal event carries, as JSON; null when it carries none.</summary>
-    public static string? OutputsOf(IReadOnlyList<RunAction> actions)
-    {
-        var outputs = actions
-            .OfType<RunAction.Publish>()
-            .Select(p =>
-                p.Message switch
-                {
-                    RunCompleted completed => completed.Outputs,
-                    RunPartial partial => partial.Outputs,
-                    _ => null,
-                }
-            )
-            .FirstOrDefault(o => o is not null);
-        return outputs is null
-            ? null
-            : JsonSerializer.Serialize(new Dictionary<string, JsonElement>(outputs), RunJson.Default.DictionaryStringJsonElement);
-    }
 
     private static CancelStep Stop(RunState run, RunAction.CancelStep stop) =>
         new()

@@ -50,7 +50,7 @@ public sealed class RunSaga : SagaStateMachineInstance, IDecidingSaga
     /// <summary>The steps that still need compensation, as a JSON array; null if there are none or the run has not ended.</summary>
     public string? NotCompensated { get; set; }
 
-    /// <summary>What the terminal event carried as outputs, as a JSON object.</summary>
+    /// <summary>The outputs of the final steps, as a JSON object. The terminal event may carry fewer.</summary>
     public string? Outputs { get; set; }
 
     /// <summary>The submission's transaction id, which every message of the run carries.</summary>

@@ -7,6 +7,8 @@ namespace Coordination.Sagas.Runs;
 // Finishing: one terminal event lists the completed, missing and compensated steps.
 internal sealed partial class RunTurn
 {
+    private Dictionary<string, JsonElement>? finalOutputs;
+
     private void Finish(RunStatus outcome)
     {
         run = run with { Status = outcome, EndedAt = context.Now };
@@ -14,6 +16,7 @@ internal sealed partial class RunTurn
         var done = Ids(s => s.CompletedAs is not null && s.Status != StepStatus.Compensated);
         var missing = Ids(s => s.CompletedAs is null && !IsOneOfSeveral(s));
         var undone = CompensatedWork.Of(run);
+        finalOutputs = outcome is RunStatus.Completed or RunStatus.Partial ? FinalOutputs() : null;
         Publish(
             outcome switch
             {
@@ -69,23 +72,31 @@ internal sealed partial class RunTurn
 
     private List<string> Ids(Func<StepState, bool> which) => [.. run.Steps.Where(which).Select(s => s.Id)];
 
-    /// <summary>Outputs of the done steps no other done step builds on, as many as an event may carry.</summary>
-    private Dictionary<string, JsonElement> EventOutputs()
+    /// <summary>Returns the outputs of the done steps that no other done step builds on, the smallest first.</summary>
+    private Dictionary<string, JsonElement> FinalOutputs()
     {
         var usedUp = run
             .Steps.Where(s => s.Status == StepStatus.Done)
             .SelectMany(DependenciesOf)
             .Select(s => s.Id)
             .ToHashSet(StringComparer.Ordinal);
-        var last = run.Steps.Where(s => s.Status == StepStatus.Done && !usedUp.Contains(s.Id)).OrderBy(s => JsonSize.Of(s.Output));
+        return run
+            .Steps.Where(s => s.Status == StepStatus.Done && !usedUp.Contains(s.Id))
+            .OrderBy(s => JsonSize.Of(s.Output))
+            .ToDictionary(s => s.Id, s => s.Output!.Value, StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns as many of the final outputs as an event may carry.</summary>
+    private Dictionary<string, JsonElement> EventOutputs()
+    {
         var outputs = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
         var bytes = 0;
-        foreach (var step in last)
+        foreach (var (id, output) in finalOutputs!)
         {
-            bytes += JsonSize.Of(step.Output) + step.Id.Length;
+            bytes += JsonSize.Of(output) + id.Length;
             if (bytes > context.Limits.MaxEventOutputBytes)
                 break;
-            outputs[step.Id] = step.Output!.Value;
+            outputs[id] = output;
         }
         return outputs;
     }

@@ -36,6 +36,7 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             NeededJournals = neededJournals,
             StepTransitions = stepTransitions,
             PausedFor = pausedFor,
+            Outputs = finalOutputs,
         };
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Transitions;
@@ -67,7 +68,9 @@ internal sealed class RunWriter(
         {
             if (saga.BusinessScope is { } scope)
                 store.ReleaseScope(work, saga.Tenant, saga.Requester, scope, saga.CorrelationId);
-            saga.Outputs = RunMail.OutputsOf(decision.Actions);
+            saga.Outputs = decision.Outputs is { } outputs
+                ? JsonSerializer.Serialize(outputs, RunJson.Default.IReadOnlyDictionaryStringJsonElement)
+                : null;
             if (before is not null)
                 LogEnd(next);
             await NotifyEndAsync(next.RunId, ParentOf(saga), delivery);

@@ -1,7 +1,4 @@
-using Coordination.Contracts.V1;
 using Coordination.Persistence;
-using Coordination.Sagas.Consensus;
-using Coordination.Sagas.Runs;
 using Coordination.Workers;
 using MassTransit;
 using Microsoft.AspNetCore.Builder;
@@ -27,53 +24,6 @@ internal static class Code_of_the_manual
             builder.Services.AddCoordination(c =>
                 c.UseRabbitMq(builder.Configuration["Coordination:Broker"]!).UsePostgres(builder.Configuration["Coordination:Database"]!)
             );
-        }
-    }
-
-    internal static class Consensus
-    {
-        public static void Hosted(HostApplicationBuilder builder) =>
-            builder.Services.AddCoordination(c =>
-                c.UseInMemory()
-                    .UseSqlite("refunds.db")
-                    .AddRuns(o => o.Loops = LoopPolicy.Hold)
-                    .AddConsensus(consensus =>
-                    {
-                        consensus.Voters.Add(new VoterProfile { Name = "refund-desk", Family = "alpha" });
-                        consensus.Voters.Add(new VoterProfile { Name = "goodwill", Family = "alpha" });
-                        consensus.Voters.Add(
-                            new VoterProfile
-                            {
-                                Name = "fraud-desk",
-                                Family = "beta",
-                                ExpertDomains = ["fraud"],
-                            }
-                        );
-                        consensus.Policies.Add(new BallotPolicy { Name = "refund", Voters = ["refund-desk", "goodwill", "fraud-desk"] });
-                    })
-            );
-
-        public static PlanBuilder Asked() =>
-            Plan.Named("refund")
-                .Step(
-                    "pay",
-                    "pay",
-                    new RefundCase("TKT-1", "A-4711", 7999, 2),
-                    decision: new DecisionPlan
-                    {
-                        Policy = "refund",
-                        Question = "Refund at once?",
-                        Allow = "refund",
-                        Others = ["review"],
-                        Flags = ["fraud"],
-                    }
-                );
-
-        static readonly EffectTool Pay = new("refund", EffectClass.Keyed) { Scope = ["order"], Tier = "T1" };
-
-        public static async Task PayAsync(RefundCase refund, Payments payments, AgentContext context)
-        {
-            await context.Effect(Pay, refund, (key, token) => payments.RefundAsync(key, refund, token), decision: context.Decision);
         }
     }
 
@@ -167,8 +117,6 @@ internal static class Code_of_the_manual
 
     public sealed record Purchase(Guid Id);
 
-    public sealed record RefundCase(string Ticket, string Order, long AmountCents, int Chargebacks);
-
     public sealed record Stay(int Nights);
 
     public sealed record Reservation(string Id);
@@ -178,11 +126,6 @@ internal static class Code_of_the_manual
         public abstract Task<string> RefundAsync(string key, Purchase order, CancellationToken cancellationToken);
 
         public abstract Task<string> PayAsync(string key, string order, long cents, CancellationToken cancellationToken);
-    }
-
-    public abstract class Payments
-    {
-        public abstract Task<string> RefundAsync(string key, RefundCase refund, CancellationToken cancellationToken);
     }
 
     public abstract class Booking

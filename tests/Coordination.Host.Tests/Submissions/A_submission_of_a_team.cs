@@ -78,7 +78,7 @@ public sealed class A_submission_of_a_team(Street street)
         await using var owner = NpgsqlDataSource.Create(street.Owner);
         await owner.ReadAsync("INSERT INTO coordination.pending_upgrade VALUES ('split-runs')");
 
-        (await TypeAsync("migrate")).Out.ShouldContain("run `coordination migrate --finish`");
+        (await TypeAsync("migrate", "--check")).Out.ShouldContain("run `coordination migrate --finish`");
         var run = await street.Shop.SubmitAsync(
             Plan.Named("small").Step("pay", "red-work", new Street.Parcel(5)),
             cancellationToken: Cancel

@@ -45,6 +45,17 @@ public abstract partial class HostedRuns
         (await ReadAsync(host, "SELECT step_id FROM coordination.run_step")).ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task A_run_keeps_the_final_outputs_that_do_not_fit_into_its_terminal_event()
+    {
+        await using var host = await StartAsync();
+        host.Agent.Answer = step => ScriptedAgent.Done(step, $$"""{"text":"{{new string('x', 136_000)}}"}""");
+
+        var end = await host.UntilAsync(await host.SubmitAsync(Plans.Of(Plans.Step("a"), Plans.Step("b"), Plans.Step("c"))), "completed");
+
+        Plans.Json(end.Outputs!).EnumerateObject().Select(output => output.Name).ShouldBe(["a", "b", "c"]);
+    }
+
     private protected static RunPlan Chain(int length) =>
         Plans.Of([
             Plans.Step("s0"),
