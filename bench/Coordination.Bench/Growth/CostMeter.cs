@@ -22,6 +22,8 @@ internal sealed class CostMeter(NpgsqlDataSource server) : IAsyncDisposable
         await meter.QueryAsync("create extension pg_stat_statements; create extension pg_walinspect");
         // A checkpoint must not remove the log before it is read.
         await meter.QueryAsync("alter system set wal_keep_size = '2GB'");
+        // Otherwise the vacuum after one measurement would add its log to the next.
+        await meter.QueryAsync("alter system set autovacuum = off");
         await meter.QueryAsync("select pg_reload_conf()");
         return meter;
     }
