@@ -3,8 +3,9 @@ using Coordination.Faults.Trees;
 
 namespace Coordination.Faults.Tests;
 
-/// <summary>Three workers call one provider through the OpenAI SDK, and its log is the evidence. COORDINATION_FAULTS=long selects the long forms.</summary>
+/// <summary>Three workers call one provider through the OpenAI SDK, and its log is the evidence. COORDINATION_FAULTS=long selects the full sizes.</summary>
 [Collection(Fleets.OneAtATime)]
+[Trait("long", "backends")]
 [Trait("needs", "servers")]
 [Trait("run", "alone")]
 public sealed class Workers_that_share_a_backend

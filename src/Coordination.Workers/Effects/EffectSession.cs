@@ -53,9 +53,6 @@ internal sealed partial class EffectSession
 
     public bool IsVote => settings.Command is VoteCommand;
 
-    /// <inheritdoc cref="AgentOptions.KeepPrompts"/>
-    public bool KeepsPrompts => settings.KeepPrompts;
-
     public TakenValues Values { get; }
 
     public Checkpoints Kept { get; private set; } = null!;

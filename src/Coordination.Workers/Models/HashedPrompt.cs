@@ -6,8 +6,8 @@ namespace Coordination.Workers;
 /// <summary>A message as a prompt's hash covers it.</summary>
 /// <param name="Snapshot">Its <see cref="MessageSnapshot"/>.</param>
 /// <param name="Forms">Its <see cref="CanonicalForms"/>.</param>
-/// <param name="Json">What the journal keeps of it; null unless the agent keeps prompts.</param>
-internal sealed record HashedMessage(object?[] Snapshot, byte[][] Forms, JsonElement? Json)
+/// <param name="Json">What the journal keeps of it, if the agent keeps prompts.</param>
+internal sealed record HashedMessage(object?[] Snapshot, byte[][] Forms, JsonElement Json)
 {
     /// <summary>Its <see cref="PromptSize"/>, once a call has needed it.</summary>
     public long? Size { get; set; }

@@ -85,7 +85,7 @@ internal sealed class ModelTries(
         ModelKey key,
         List<ModelRoute> usable,
         string? cause,
-        Lazy<PromptPart[]>? parts,
+        Lazy<PromptPart[]> parts,
         CancellationToken cancellationToken
     )
     {
@@ -166,7 +166,7 @@ internal sealed class ModelTries(
         ModelRoute route,
         bool hasFallback,
         byte[] arguments,
-        Lazy<PromptPart[]>? parts,
+        Lazy<PromptPart[]> parts,
         CancellationToken cancellationToken
     )
     {

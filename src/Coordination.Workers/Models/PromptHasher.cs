@@ -9,7 +9,7 @@ namespace Coordination.Workers;
 /// Computes the hashes that <see cref="PromptHash"/> defines, and serializes each message of a conversation only once in an attempt. Every call compares its
 /// messages with those of the recent prompts, so a message that the agent has changed is hashed again.
 /// </summary>
-internal sealed class PromptHasher(bool keepsPrompts)
+internal sealed class PromptHasher
 {
     private const int MaxConversations = 32;
 
@@ -25,17 +25,17 @@ internal sealed class PromptHasher(bool keepsPrompts)
     private readonly List<HashedPrompt> recent = [];
     private readonly List<HashedPrompt> candidates = [];
 
-    public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, one => new PromptHasher(one.KeepsPrompts));
+    public static PromptHasher Of(EffectSession session) => OfSessions.GetValue(session, _ => new PromptHasher());
 
-    /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, and its parts if the agent keeps prompts.</summary>
-    public (string[] Hashes, Lazy<PromptPart[]>? Parts) Hash(IList<ChatMessage> prompt, ChatOptions? options)
+    /// <summary>Returns the hash of each of the prompt's <see cref="CanonicalForms"/>, and the parts that a journal keeps or an offline replay compares.</summary>
+    public (string[] Hashes, Lazy<PromptPart[]> Parts) Hash(IList<ChatMessage> prompt, ChatOptions? options)
     {
         var frame = PromptHash.Whole([], options);
         var forms = CanonicalForms.Of(JsonSerializer.SerializeToElement(frame));
         lock (gate)
         {
             var hashed = Follow(prompt);
-            return (hashed.Hashes(forms), keepsPrompts ? PartsOf(frame, [.. hashed.Messages]) : null);
+            return (hashed.Hashes(forms), PartsOf(frame, [.. hashed.Messages]));
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class PromptHasher(bool keepsPrompts)
     private static Lazy<PromptPart[]> PartsOf(JsonObject frame, HashedMessage[] messages) =>
         new(() =>
         {
-            frame["messages"] = new JsonArray([.. messages.Select(message => JsonObject.Create(message.Json!.Value))]);
+            frame["messages"] = new JsonArray([.. messages.Select(message => JsonObject.Create(message.Json))]);
             return PromptHash.Parts(frame);
         });
 
@@ -124,7 +124,7 @@ internal sealed class PromptHasher(bool keepsPrompts)
     private HashedMessage Serialize(ChatMessage message)
     {
         var basic = PromptHash.Basic([message], options: null);
-        JsonElement? json = keepsPrompts ? JsonSerializer.SerializeToElement(basic["messages"]![0]) : null;
+        var json = JsonSerializer.SerializeToElement(basic["messages"]![0]);
         var hashed = JsonSerializer.SerializeToElement(PromptHash.AsHashed(basic)["messages"]![0]);
         return new HashedMessage(snapshot.ToArray(), CanonicalForms.Of(hashed), json);
     }

@@ -9,7 +9,7 @@ namespace Coordination.Models.Tests.Agents;
 
 public sealed class The_hash_of_a_prompt
 {
-    private readonly PromptHasher hasher = new(keepsPrompts: true);
+    private readonly PromptHasher hasher = new();
 
     [Fact]
     public void Is_the_one_that_earlier_releases_stored() =>
@@ -118,7 +118,7 @@ public sealed class The_hash_of_a_prompt
     {
         var (hashes, parts) = hasher.Hash(prompt, options);
         hashes.ShouldBe(PromptHash.Hashes(PromptHash.AsHashed(PromptHash.Whole(prompt, options))));
-        parts!.Value.Select(TextOf).ShouldBe(PromptHash.Parts(PromptHash.Whole(prompt, options)).Select(TextOf));
+        parts.Value.Select(TextOf).ShouldBe(PromptHash.Parts(PromptHash.Whole(prompt, options)).Select(TextOf));
         hasher.SizeOf(prompt, options).ShouldBe(prompt.Sum(message => PromptSize.Of(message)) + PromptSize.Of(options));
         return hashes[0];
     }
