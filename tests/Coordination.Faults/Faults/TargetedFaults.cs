@@ -61,11 +61,12 @@ internal sealed class TargetedFaults(SuiteSettings settings, string logs)
         bool IsDone(List<Planned> life) => life.TrueForAll(fault => givenUp.ContainsKey(fault) || HasHappened(number, fault));
         slot.Arm(lives.Select(life => new ArmedLife(Environment(number, life), () => IsDone(life))));
         slot.Current.Kill();
-        foreach (var fault in lives.SelectMany(life => life))
+        List<Planned> planned = [.. lives.SelectMany(life => life)];
+        foreach (var fault in planned)
         {
             try
             {
-                await Eventually.Until(() => HasHappened(number, fault), Reach + fault.Pause, fault.Text, ct);
+                await Eventually.Until(() => RecordNew() && HasHappened(number, fault), Reach + fault.Pause, fault.Text, ct);
             }
             catch (TimeoutException)
             {
@@ -75,17 +76,28 @@ internal sealed class TargetedFaults(SuiteSettings settings, string logs)
                 {
                     slot.Current.Kill();
                 }
-
-                continue;
             }
-
-            var (open, at) = (progress.Open, TimeProvider.System.GetUtcNow());
-            await Task.Delay(fault.Pause, ct);
-            records.Add(new FaultRecord($"at {fault.Point}: {fault.Action}", slot.Name, at, TimeProvider.System.GetUtcNow(), open));
         }
 
-        await Eventually.Until(() => slot.Current.IsUp, Reach, $"{slot.Name} to take work", ct);
+        await Eventually.Until(
+            () => RecordNew() && records.TrueForAll(record => record.Until <= TimeProvider.System.GetUtcNow()) && slot.Current.IsUp,
+            Reach,
+            $"{slot.Name} to take work",
+            ct
+        );
         return records;
+
+        // Faults happen in any order, and again in the replacement of a process that a poison message has killed. The checkers need the time of each.
+        bool RecordNew()
+        {
+            var now = TimeProvider.System.GetUtcNow();
+            foreach (var fault in Happened(number).SelectMany(line => planned.Where(one => one.IsIn(line)).Take(1)).Skip(records.Count))
+            {
+                records.Add(new FaultRecord($"at {fault.Point}: {fault.Action}", slot.Name, now, now + fault.Pause, progress.Open));
+            }
+
+            return true;
+        }
     }
 
     /// <summary>A kill ends a process' life; faults that it survives follow each other in one life.</summary>
@@ -121,9 +133,9 @@ internal sealed class TargetedFaults(SuiteSettings settings, string logs)
             ["COORD_FAILPOINT_LOG"] = LogOf(slot),
         };
 
-    private bool HasHappened(int slot, Planned fault) =>
-        File.Exists(LogOf(slot))
-        && File.ReadLines(LogOf(slot)).Any(line => line.StartsWith($"{fault.Point} {fault.Pass} {fault.Word} ", StringComparison.Ordinal));
+    private bool HasHappened(int slot, Planned fault) => Happened(slot).Any(fault.IsIn);
+
+    private string[] Happened(int slot) => File.Exists(LogOf(slot)) ? File.ReadAllLines(LogOf(slot)) : [];
 
     private string LogOf(int slot) => Path.Combine(logs, $"failpoints-{slot}.log");
 
@@ -135,6 +147,8 @@ internal sealed class TargetedFaults(SuiteSettings settings, string logs)
             Action.StartsWith("pause", StringComparison.Ordinal)
                 ? TimeSpan.FromSeconds(int.Parse(Action[5..^1], CultureInfo.InvariantCulture))
                 : TimeSpan.Zero;
+
+        public bool IsIn(string line) => line.StartsWith($"{Point} {Pass} {Word} ", StringComparison.Ordinal);
 
         /// <summary>The action as the process writes it down.</summary>
         public string Word =>
