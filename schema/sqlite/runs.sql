@@ -64,6 +64,9 @@ CREATE TRIGGER run_history_no_delete BEFORE DELETE ON run_history
 WHEN NOT EXISTS (SELECT 1 FROM run WHERE run_id = OLD.run_id AND ended_at IS NOT NULL)
 BEGIN SELECT RAISE(ABORT, 'run_history is append-only: DELETE is refused'); END;
 CREATE TRIGGER run_history_no_update BEFORE UPDATE ON run_history
+WHEN NOT EXISTS (SELECT 1 FROM erasure WHERE id = OLD.run_id AND NOT sealed)
+    OR (NEW.run_id, NEW.seq, NEW.at, NEW.type, NEW.step_id, NEW.attempt, NEW.message_id, NEW.causation_id)
+    IS NOT (OLD.run_id, OLD.seq, OLD.at, OLD.type, OLD.step_id, OLD.attempt, OLD.message_id, OLD.causation_id)
 BEGIN SELECT RAISE(ABORT, 'run_history is append-only: UPDATE is refused'); END;
 
 CREATE TABLE "run_join" (

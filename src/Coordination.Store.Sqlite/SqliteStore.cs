@@ -11,7 +11,7 @@ internal sealed class SqliteStore(
     SqliteReaders readers,
     CommitAnnouncer announcer,
     TimeProvider clock
-) : IUnitOfWorkFactory, IJoinsTransactions
+) : IUnitOfWorkFactory, IJoinsTransactions, IPurgesFiles
 {
     private static readonly Statement MainFile = new("SELECT file FROM pragma_database_list WHERE name = 'main'");
     private readonly Burst burst = new([], clock);
@@ -77,6 +77,8 @@ internal sealed class SqliteStore(
         await writer.CommitAsync().ConfigureAwait(false);
         return affected;
     }
+
+    public Task PurgeAsync(CancellationToken cancellationToken) => writer.PurgeAsync(cancellationToken);
 
     public Task<ICallerTransaction> JoinAsync(DbConnection connection, CancellationToken cancellationToken)
     {

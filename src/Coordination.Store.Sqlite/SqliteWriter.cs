@@ -135,6 +135,33 @@ internal sealed class SqliteWriter(SqliteStoreOptions options, TimeProvider cloc
         }
     }
 
+    /// <inheritdoc cref="IPurgesFiles.PurgeAsync"/>
+    public async Task PurgeAsync(CancellationToken cancellationToken)
+    {
+        await BeginAsync(cancellationToken).ConfigureAwait(false);
+        var over = Commit(shared!);
+        try
+        {
+            using var connection = Open();
+            using var command = connection.CreateCommand();
+            // VACUUM copies the database, which may not fit into memory. The checkpoint waits for the readers of the old pages.
+            command.CommandText = $"PRAGMA temp_store = FILE; PRAGMA busy_timeout = {(int)options.LockTimeout.TotalMilliseconds}; VACUUM;";
+            command.ExecuteNonQuery();
+            command.CommandText = "PRAGMA wal_checkpoint(TRUNCATE)";
+            if (command.ExecuteScalar() is not 0L)
+            {
+                throw new TimeoutException(
+                    $"The tables are erased, but an open read keeps old pages in {options.Path}. Close the other connections and repeat the erasure."
+                );
+            }
+        }
+        finally
+        {
+            turn.Release();
+            over?.Tell(burst);
+        }
+    }
+
     /// <summary>Commits after the units that are already waiting have added their writes.</summary>
     private async Task CommitLaterAsync(SharedCommit all)
     {

@@ -60,22 +60,22 @@ internal static class JournalChain
         var (before, expected) = (Start, 1L);
         foreach (var record in records)
         {
-            if (record.Seq != expected)
+            if (Fault(record, before, expected) is { } fault)
             {
-                return $"record {expected} is missing";
+                return fault;
             }
 
-            var hash = Next(before, record.Seq, Digest(record));
-            if (!CryptographicOperations.FixedTimeEquals(hash, record.Hash))
-            {
-                return $"record {record.Seq} or an earlier record was changed";
-            }
-
-            (before, expected) = (hash, expected + 1);
+            (before, expected) = (record.Hash, expected + 1);
         }
 
         return null;
     }
+
+    /// <summary>Checks one record, given the hash of its predecessor and the sequence number that it must have.</summary>
+    public static string? Fault(JournalRecord record, byte[] before, long expected) =>
+        record.Seq != expected ? $"record {expected} is missing"
+        : CryptographicOperations.FixedTimeEquals(Next(before, record.Seq, Digest(record)), record.Hash) ? null
+        : $"record {record.Seq} or an earlier record was changed";
 
     private static string? Number(long? value) => value?.ToString(CultureInfo.InvariantCulture);
 

@@ -231,12 +231,7 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
             {
                 long? Number(int column) => row.IsDBNull(column) ? null : row.GetInt64(column);
                 string? Words(int column) => row.IsDBNull(column) ? null : row.GetString(column);
-                var (at, type, chargedTo, usd) = (
-                    sql.ReadTime(row, 2),
-                    row.GetString(4),
-                    BudgetRules.Split(Words(6)),
-                    Number(9) ?? Number(7)
-                );
+                var (at, type, chargedTo) = (sql.ReadTime(row, 2), row.GetString(4), BudgetRules.Split(Words(6)));
                 var team = known.FirstOrDefault(one => one.Types.Contains(type, StringComparer.Ordinal))?.Name;
                 return new Call(
                     row.GetInt64(0),
@@ -255,18 +250,23 @@ internal sealed class SpendLedger(IUnitOfWorkFactory units, KnownTeams teams)
                     [.. BudgetRules.Covering(Words(12), type, team), .. chargedTo],
                     chargedTo,
                     new Amount(Number(7) ?? 0, Number(8) ?? 0),
-                    row.GetString(3) is "charged" or "void"
-                        ? Spend.None
-                        : new Spend(
-                            usd ?? 0,
-                            Number(10) ?? Number(8) ?? 0,
-                            1,
-                            usd is null || Words(16) == "at-least" ? 1 : 0,
-                            (Number(9) is null && usd is not null) || Words(16) == "about" ? 1 : 0
-                        )
+                    row.GetString(3) is "charged" or "void" ? Spend.None : SpendOf(new Row(sql, row))
                 );
             },
             cancellationToken
+        );
+    }
+
+    /// <summary>Returns what a paid call adds to the sums, from its row in <c>spend</c>. Without an outcome, its estimate counts.</summary>
+    public static Spend SpendOf(Row call)
+    {
+        var (usd, accuracy) = (call.LongOrNull("usd") ?? call.LongOrNull("charged_usd"), call.TextOrNull("accuracy"));
+        return new Spend(
+            usd ?? 0,
+            call.LongOrNull("tokens") ?? call.LongOrNull("charged_tokens") ?? 0,
+            1,
+            usd is null || accuracy == "at-least" ? 1 : 0,
+            (call.IsNull("usd") && usd is not null) || accuracy == "about" ? 1 : 0
         );
     }
 

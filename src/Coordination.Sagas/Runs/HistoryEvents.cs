@@ -8,6 +8,7 @@ internal static class HistoryEvents
     /// <summary>The same plan was submitted again.</summary>
     public const string Joined = "joined";
     public const string Ended = "ended";
+    public const string Erased = "erased";
     public const string DeadlinePassed = "deadline-passed";
     public const string CancelRequested = "cancel-requested";
     public const string UndoRequested = "undo-requested";

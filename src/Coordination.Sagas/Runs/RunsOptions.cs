@@ -95,6 +95,12 @@ public sealed class RunsOptions
     public TimeSpan KeepFeed { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>
+    /// The time after which the content of a finished run tree or ballot is erased, while its statuses, effects and costs stay. 1 min to 10 years. With null, the
+    /// default, nothing is erased by age.
+    /// </summary>
+    public TimeSpan? KeepContent { get; set; }
+
+    /// <summary>
     /// Agent types that plans may name before an agent has announced itself, for example those of this process. Others become known by their first
     /// announcement and stay known.
     /// </summary>
@@ -156,6 +162,8 @@ public sealed class RunsOptions
         Range(nameof(KeepEnded), KeepEnded, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         Range(nameof(KeepEffects), KeepEffects, TimeSpan.FromDays(31), TimeSpan.FromDays(3_660));
         Range(nameof(KeepFeed), KeepFeed, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3_653));
+        if (KeepContent is { } keepContent)
+            Range(nameof(KeepContent), keepContent, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3_653));
         if (!Enum.IsDefined(Loops))
             faults.Add($"Runs:{nameof(Loops)} is {Loops}; it must be Warn or Hold.");
         return faults;

@@ -16,6 +16,7 @@ internal static class Features
         ["claims"] = "step_claim coord_v1_agent_work coord_v1_claims coord_v1_waits",
         ["dead-letters"] = "*dead_letter* own_submission_letter",
         ["effects"] = "effect* decision_use *retry_budget coord_v1_effects coord_v1_journal",
+        ["erasure"] = "*erasure*",
         ["feed"] = "feed_*",
         ["locks"] = "lock_* fencing_token shared_record record_check record_put record_read coord_v1_locks coord_v1_records",
         ["mailbox"] = "run_message message_*",

@@ -1,6 +1,7 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
 using Coordination.Sagas.Consensus;
+using Coordination.Sagas.Erasure;
 using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
@@ -87,6 +88,8 @@ public static class RunsRegistration
         builder.Services.AddHostedService(services => services.GetRequiredService<WaitSweep>());
         builder.Services.AddScheduleStore().AddSingleton<ScheduleSweep>();
         builder.Services.AddHostedService(services => services.GetRequiredService<ScheduleSweep>());
+        builder.Services.AddSingleton<ContentRetention>();
+        builder.Services.AddHostedService(services => services.GetRequiredService<ContentRetention>());
         builder.Services.AddSingleton<RunRetention>();
         builder.Services.AddHostedService(services => services.GetRequiredService<RunRetention>());
 

@@ -1,0 +1,75 @@
+using System.Text.Json;
+using Coordination.Persistence;
+
+namespace Coordination.Sagas.Erasure;
+
+/// <summary>Erases what workers have stored for a run or ballot: its journal, the scopes of its effects, and the commands in its claims.</summary>
+internal static class JournalErasure
+{
+    private const int PageSize = 200;
+
+    /// <summary>Returns the journal's first fault, or null. The new chain breaks at the same record as the old one, so every verifier still finds it.</summary>
+    public static async Task<string?> EraseAsync(IUnitOfWork work, JournalReader reader, Guid id, CancellationToken cancellationToken)
+    {
+        var (before, after, seq) = (JournalChain.Start, JournalChain.Start, 0L);
+        string? fault = null;
+        IReadOnlyList<JournalRecord> page;
+        do
+        {
+            Sql next =
+                $"SELECT {Sql.Raw(JournalReader.Columns)} FROM coordination.effect_journal WHERE run_id = {id} AND seq > {seq} ORDER BY seq LIMIT {PageSize}";
+            page = await work.QueryAsync(next.For(work.Dialect), reader.Read, cancellationToken);
+            foreach (var record in page)
+            {
+                var erased = WithoutContent(record);
+                var own = JournalChain.Fault(record, before, expected: seq + 1);
+                after = own is null ? JournalChain.Next(after, record.Seq, JournalChain.Digest(erased)) : JournalChain.Start;
+                (before, seq, fault) = (record.Hash, record.Seq, fault ?? own);
+                // An insert would fire the ledger's trigger, and count the call again.
+                work.Execute(
+                    $"""
+                    UPDATE coordination.effect_journal SET tool = {erased.Tool}, args_hash = NULL, args = {erased.Args}, result = NULL,
+                      detail = {erased.Detail}, hash = {after}
+                    WHERE run_id = {id} AND seq = {seq}
+                    """
+                );
+            }
+        } while (page.Count == PageSize);
+
+        if (seq > 0)
+            work.Execute(
+                $"UPDATE coordination.erasure SET journal_fault = {fault}, journal_hash_before = {before}, journal_hash_after = {after} WHERE id = {id}"
+            );
+        work.Execute($"UPDATE coordination.effect SET scope = '', args_hash = '' WHERE run_id = {id}");
+        // An open claim has no worker here. Closing it fences a worker whose lease has expired.
+        work.Execute(
+            $$"""
+            UPDATE coordination.step_claim SET message = '{}', envelope = '{}', fairness_key = '', held = FALSE, held_places = NULL, cancel_requested = FALSE,
+              expires_at = CASE state WHEN 'done' THEN expires_at ELSE {{Sql.Now}} END, state = 'done'
+            WHERE run_id = {{id}}
+            """
+        );
+        return fault;
+    }
+
+    /// <summary>Keeps what was called, when, with which outcome and at what cost.</summary>
+    private static JournalRecord WithoutContent(JournalRecord record) =>
+        record with
+        {
+            // The name of a checkpoint or a message follows the colon, and an agent may have built it from its input.
+            Tool = record is { Key: null, Tool: { } tool } && tool.Split(':') is [var kind, _, ..] ? $"{kind}:{Erased.Text}" : record.Tool,
+            ArgsHash = null,
+            Args =
+                IsModelCall(record) && ModelAddress.In(record.Args) is { } model
+                    ? JsonSerializer.SerializeToUtf8Bytes(model.ToJson())
+                    : null,
+            Result = null,
+            Detail = Array.Find(
+                [CostNotes.AtLeast, CostNotes.About],
+                note => record.Detail?.Contains(note, StringComparison.Ordinal) is true
+            ),
+        };
+
+    private static bool IsModelCall(JournalRecord record) =>
+        record is { Class: "pure", Args: not null, Tool: { } tool } && tool.StartsWith("model@", StringComparison.Ordinal);
+}

@@ -1,0 +1,103 @@
+using Coordination.Persistence;
+using Coordination.Workers;
+
+namespace Coordination.Sagas.Erasure;
+
+/// <summary>Moves spend from its requester to the requester "erased". Every total stays the same.</summary>
+internal static class SpendErasure
+{
+    private static readonly string[] Sums = ["usd", "tokens", "calls", "unknown_calls", "estimated_calls"];
+    private static readonly Sql Insert =
+        $"INSERT INTO coordination.spend_day AS sums (day, tenant, team, agent_type, owner, requester, model, {Each(sum => sum)})";
+    private static readonly Sql OrAdd =
+        $"ON CONFLICT (day, tenant, team, agent_type, owner, requester, model) DO UPDATE SET {Each(sum => $"{sum} = sums.{sum} + excluded.{sum}")}";
+
+    /// <summary>Moves the tree's settled calls. The ledger settles the others later, under the new requester.</summary>
+    public static async Task EraseAsync(IUnitOfWork work, ErasureTree tree, bool hasBallots, CancellationToken cancellationToken)
+    {
+        Sql these = $"{tree.Ids:in}";
+        work.Execute($"UPDATE coordination.run_chain SET requester = {Erased.Text} WHERE run_id {these}");
+        work.Execute($"UPDATE coordination.budget SET changed_by = {Erased.Text} WHERE id {tree.Runs.Select(BudgetRules.OfRun):in}");
+        if (await work.QueryAsync($"SELECT 1 FROM coordination.spend WHERE run_id {these} LIMIT 1", _ => 1, cancellationToken) is [])
+            return;
+
+        await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
+        Sql ofBallot = $"(SELECT b.requester FROM coordination.ballot b WHERE b.ballot_id = s.run_id),";
+        var calls = await work.QueryAsync(
+            $"""
+            SELECT s.at, s.agent_type, s.model, s.usd, s.tokens, s.charged_usd, s.charged_tokens, s.accuracy,
+              COALESCE(c.requester, r.requester, {Sql.If(hasBallots, ofBallot)} {Erased.Text}) AS requester
+            FROM coordination.spend s LEFT JOIN coordination.run_chain c ON c.run_id = s.run_id LEFT JOIN coordination.run r ON r.run_id = s.run_id
+            WHERE s.run_id {these} AND s.settled
+            """,
+            row =>
+                (
+                    Axes: (
+                        Day: BudgetRules.PeriodAt(BudgetPeriod.Day, row.Time("at")).Start,
+                        Agent: row.Text("agent_type"),
+                        Requester: row.Text("requester"),
+                        Model: row.TextOrNull("model") ?? "unknown"
+                    ),
+                    Spend: Runs.SpendLedger.SpendOf(row)
+                ),
+            cancellationToken
+        );
+        foreach (var group in calls.Where(call => call.Axes.Requester != Erased.Text).GroupBy(call => call.Axes, call => call.Spend))
+        {
+            var (day, agent, requester, model) = group.Key;
+            Sql rows = $"day = {day} AND tenant = {tree.Tenant} AND agent_type = {agent} AND requester = {requester} AND model = {model}";
+            await MoveAsync(work, rows, group.Aggregate(Spend.None, (sum, call) => sum.Plus(call)), cancellationToken);
+        }
+    }
+
+    /// <summary>Moves all spend of a requester, also that of runs which retention has deleted. Without tenants, it covers all of them.</summary>
+    public static async Task EraseRequesterAsync(
+        IUnitOfWork work,
+        string requester,
+        IEnumerable<string>? tenants,
+        CancellationToken cancellationToken
+    )
+    {
+        await new BudgetTable(work.Dialect).LockLedgerAsync(work, cancellationToken);
+        MoveWhole(
+            work,
+            $"requester = {requester} AND requester <> {Erased.Text} {Sql.If(tenants is not null, $"AND tenant {tenants ?? []:in}")}"
+        );
+    }
+
+    private static async Task MoveAsync(IUnitOfWork work, Sql rows, Spend spend, CancellationToken cancellationToken)
+    {
+        var calls = await work.QueryAsync(
+            $"SELECT calls FROM coordination.spend_day WHERE {rows}",
+            row => row.Long("calls"),
+            cancellationToken
+        );
+        // Several rows mean that the agent's team or owner changed on that day. A call does not record them, so the rows move whole.
+        if (calls is not [var total] || total <= spend.Calls)
+        {
+            MoveWhole(work, rows);
+            return;
+        }
+        foreach (var (requester, sign) in new (Sql, long)[] { ($"{Erased.Text}", 1), ($"requester", -1) })
+        {
+            work.Execute(
+                $"""
+                {Insert} SELECT day, tenant, team, agent_type, owner, {requester}, model,
+                  {sign * spend.MicroUsd}, {sign * spend.Tokens}, {sign * spend.Calls}, {sign * spend.UnknownCalls}, {sign
+                    * spend.EstimatedCalls}
+                FROM coordination.spend_day WHERE {rows} {OrAdd}
+                """
+            );
+        }
+    }
+
+    private static void MoveWhole(IUnitOfWork work, Sql rows)
+    {
+        work.Execute(
+            $"{Insert} SELECT day, tenant, team, agent_type, owner, {Erased.Text}, model, {Each(sum => sum)} FROM coordination.spend_day WHERE {rows} {OrAdd}"
+        );
+        work.Execute($"DELETE FROM coordination.spend_day WHERE {rows}");
+    }
+
+    private static Sql Each(Func<string, string> write) => Sql.Raw(string.Join(", ", Sums.Select(write)));
+}

@@ -1,0 +1,133 @@
+using Coordination.Persistence;
+using Coordination.Sagas.Runs;
+
+namespace Coordination.Sagas.Erasure;
+
+/// <summary>Finds the <see cref="ErasureTree"/> of a run or ballot by following the links between runs in both directions.</summary>
+internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, CancellationToken cancellationToken)
+{
+    public async Task<ErasureTree> ReadAsync(Guid id, bool withDetached)
+    {
+        var hasBallots = await tables.HasAsync(work, "ballot", cancellationToken);
+        var hasJournals = await tables.HasAsync(work, "effect_journal", cancellationToken);
+        HashSet<Guid> ids = [id];
+        HashSet<Link> links = [];
+        for (List<Guid> next = [id]; next.Count > 0; )
+        {
+            var found = await LinksAsync(next, hasBallots);
+            links.UnionWith(found);
+            next =
+            [
+                .. found
+                    .Where(link => withDetached || link.Kind != "detached")
+                    .SelectMany(link => new[] { link.Upper, link.Lower })
+                    .Where(ids.Add),
+            ];
+        }
+
+        var traces = await TracesAsync(ids, hasBallots, hasJournals);
+        if (traces.Count == 0)
+            return new ErasureTree { RootId = id, Refusal = $"The database has no run or ballot {id}." };
+        var ballots = traces
+            .Where(trace => trace.Kind == "ballot")
+            .Select(trace => trace.Id)
+            .Union(links.Where(link => link.Kind == "ballot").Select(link => link.Lower))
+            .ToHashSet();
+        var left = ids.Except(traces.Where(trace => trace.Kind == "erasure").Select(trace => trace.Id)).Order().ToList();
+        var tenants = traces.Where(trace => trace.Tenant is not null).OrderBy(trace => trace.Rank).ToList();
+        var tree = new ErasureTree
+        {
+            RootId = ids.Except(links.Select(link => link.Lower)).DefaultIfEmpty(ids.Min()).Min(),
+            Tenant = tenants.FirstOrDefault()?.Tenant ?? "unknown",
+            Runs = [.. left.Except(ballots)],
+            Ballots = [.. left.Intersect(ballots)],
+            Detached = [.. links.Select(link => link.Lower).Except(ids).Order()],
+            EndedAt = traces.Max(trace => trace.EndedAt),
+        };
+        return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, hasBallots, hasJournals, cancellationToken);
+    }
+
+    /// <summary>Reads the tree and, unless it is refused, locks it against hosts, workers and other erasures.</summary>
+    public async Task<ErasureTree> LockAsync(Guid id, bool withDetached)
+    {
+        await work.GetTransactionAsync(cancellationToken);
+        var tree = await ReadAsync(id, withDetached);
+        if (work.Dialect.OneAtATime(BitConverter.ToInt64(tree.RootId.ToByteArray(), 8)) is not { } exclusive)
+            return tree;
+        // The tree can grow until its rows are locked, so it is read again after each round of locks.
+        HashSet<Guid> locked = [];
+        while (tree.Refusal is null && tree.Ids.Where(locked.Add).ToList() is [_, ..] ids)
+        {
+            await work.QueryAsync(exclusive, _ => 1, cancellationToken);
+            await LockAsync($"SELECT 1 FROM coordination.run WHERE run_id {ids:in} ORDER BY run_id FOR UPDATE");
+            if (await tables.HasAsync(work, "step_claim", cancellationToken))
+                await LockAsync($"SELECT 1 FROM coordination.step_claim WHERE run_id {ids:in} ORDER BY id FOR UPDATE");
+            // A reader of the feed holds this lock while it copies the history of a tree.
+            await LockAsync(
+                $"""
+                SELECT pg_advisory_xact_lock(1717921124, hashtext(CAST(r.run_id AS text))) FROM coordination.run r
+                WHERE r.run_id {ids:in} AND NOT EXISTS (SELECT 1 FROM coordination.run_child c WHERE c.run_id = r.run_id)
+                """
+            );
+            tree = await ReadAsync(id, withDetached);
+        }
+        return tree;
+    }
+
+    private async Task LockAsync(Sql query) => await work.QueryAsync(query, _ => 1, cancellationToken);
+
+    /// <summary>Reads the links from and to the ids. A detached run does not lead back to its origin, which has none of its results.</summary>
+    private ValueTask<IReadOnlyList<Link>> LinksAsync(List<Guid> ids, bool hasBallots)
+    {
+        Sql these = $"{ids:in}";
+        Sql ballots = $"""
+            UNION ALL SELECT b.run_id, b.ballot_id, 'ballot' FROM coordination.ballot b
+            WHERE (b.ballot_id {these} OR b.run_id {these}) AND b.run_id <> b.ballot_id AND b.tenant = COALESCE(
+              (SELECT r.tenant FROM coordination.run r WHERE r.run_id = b.run_id), CASE WHEN b.run_id {these} THEN b.tenant END)
+            """;
+        return work.QueryAsync(
+            $"""
+            SELECT parent_run_id AS upper_id, run_id AS lower_id, 'child' AS kind FROM coordination.run_child WHERE run_id {these} OR parent_run_id {these}
+            UNION ALL SELECT origin_run_id, run_id, kind FROM coordination.run_chain WHERE (run_id {these} AND kind <> 'detached') OR origin_run_id {these}
+            UNION ALL SELECT original_run_id, run_id, 'rerun' FROM coordination.run_rerun WHERE run_id {these} OR original_run_id {these}
+            UNION ALL SELECT joined_run_id, run_id, 'join' FROM coordination.run_join WHERE run_id {these} OR joined_run_id {these}
+            {Sql.If(hasBallots, ballots)}
+            """,
+            row => new Link(row.Id("upper_id"), row.Id("lower_id"), row.Text("kind")),
+            cancellationToken
+        );
+    }
+
+    /// <summary>Reads what the database has under the ids. Labels, journals and ballots outlive their runs.</summary>
+    private ValueTask<IReadOnlyList<Trace>> TracesAsync(IEnumerable<Guid> ids, bool hasBallots, bool hasJournals)
+    {
+        Sql these = $"{ids:in}";
+        Sql ballots = $"""
+            UNION ALL SELECT ballot_id, 'ballot', 2, tenant, decided_at FROM coordination.ballot WHERE ballot_id {these}
+            UNION ALL SELECT ballot_id, 'ballot', 4, tenant, NULL FROM coordination.ballot_rejection b WHERE ballot_id {these}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = b.ballot_id)
+            """;
+        Sql journals = $"""
+            UNION ALL SELECT run_id, 'effect', 3, min(tenant), NULL FROM coordination.effect WHERE run_id {these} GROUP BY run_id
+            UNION ALL SELECT run_id, 'journal', 3, NULL, max(at) FROM coordination.effect_journal j WHERE run_id {these}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = j.run_id) GROUP BY run_id
+            """;
+        return work.QueryAsync(
+            $"""
+            SELECT run_id AS id, 'run' AS kind, 0 AS rank, tenant, ended_at FROM coordination.run WHERE run_id {these}
+            UNION ALL SELECT id, 'erasure', 1, tenant, NULL FROM coordination.erasure WHERE id {these}
+            UNION ALL SELECT run_id, 'label', 1, tenant, run_ended_at FROM coordination.run_label WHERE run_id {these}
+            UNION ALL SELECT run_id, 'rejection', 4, tenant, NULL FROM coordination.run_rejection WHERE run_id {these}
+            {Sql.If(hasBallots, ballots)}
+            {Sql.If(hasJournals, journals)}
+            """,
+            row => new Trace(row.Id("id"), row.Text("kind"), row.Int("rank"), row.TextOrNull("tenant"), row.TimeOrNull("ended_at")),
+            cancellationToken
+        );
+    }
+
+    private sealed record Link(Guid Upper, Guid Lower, string Kind);
+
+    /// <summary>A row about an id. The one with the lowest rank says whose the tree is, because any submitter can cause a rejection under any id.</summary>
+    private sealed record Trace(Guid Id, string Kind, int Rank, string? Tenant, DateTimeOffset? EndedAt);
+}
