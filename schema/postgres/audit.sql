@@ -60,6 +60,7 @@ CREATE TABLE coordination.monitor_operation_item (
     at timestamp with time zone,
     CONSTRAINT pk_monitor_operation_item PRIMARY KEY (operation_id, "position")
 );
+CREATE INDEX ix_monitor_operation_item_run ON coordination.monitor_operation_item USING btree (substr(target, 9, 36));
 CREATE INDEX ix_monitor_operation_item_waiting ON coordination.monitor_operation_item USING btree (operation_id, "position") WHERE status = 'waiting'::text;
 
 CREATE OR REPLACE VIEW coordination.coord_v1_audit AS

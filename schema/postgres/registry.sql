@@ -85,6 +85,7 @@ CREATE TABLE coordination.monitor_usage (
     CONSTRAINT monitor_usage_pkey PRIMARY KEY (day, id)
 ) WITH (fillfactor=70);
 CREATE INDEX ix_monitor_usage_name ON coordination.monitor_usage USING btree (kind, name, day);
+CREATE INDEX ix_monitor_usage_requester ON coordination.monitor_usage USING btree (substr(requester, 1, 200), day);
 
 CREATE TABLE coordination.monitor_usage_declared (
     kind text NOT NULL,

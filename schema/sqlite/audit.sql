@@ -59,6 +59,7 @@ CREATE TABLE "monitor_operation_item" (
     "at" INTEGER NULL,
     CONSTRAINT "pk_monitor_operation_item" PRIMARY KEY ("operation_id", "position")
 );
+CREATE INDEX ix_monitor_operation_item_run ON monitor_operation_item (substr(target, 9, 36));
 CREATE INDEX "ix_monitor_operation_item_waiting" ON "monitor_operation_item" ("operation_id", "position") WHERE status = 'waiting';
 
 CREATE VIEW coord_v1_audit AS

@@ -83,6 +83,7 @@ CREATE TABLE monitor_usage (
     PRIMARY KEY (day, id)
 );
 CREATE INDEX ix_monitor_usage_name ON monitor_usage (kind, name, day);
+CREATE INDEX ix_monitor_usage_requester ON monitor_usage (substr(requester, 1, 200), day);
 
 CREATE TABLE monitor_usage_declared (
     kind TEXT NOT NULL,

@@ -56,16 +56,24 @@ internal static class JournalCommand
                 var (records, fault) = await office.Effects.VerifyAsync(runId, cancellationToken);
                 if (records == 0 && fault is null)
                     await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
+                var erasure = office.IsTeam ? null : await RecordedErasure.FindAsync(office.Views, runId, cancellationToken);
+                if (erasure is { JournalFault: { } earlier })
+                    throw new CommandFailure(
+                        ExitCode.Failed,
+                        $"The journal of run {runId} failed verification before it was {erasure.InWords}: {earlier}."
+                    );
+                var erased = erasure is null ? "" : $" Its content was {erasure.InWords}, and the journal was intact before that.";
                 if (fault is not null)
-                    throw new CommandFailure(ExitCode.Failed, $"The journal of run {runId} failed verification: {fault}.");
+                    throw new CommandFailure(ExitCode.Failed, $"The journal of run {runId} failed verification: {fault}.{erased}");
                 invocation.Output.Show(
                     new
                     {
                         runId,
                         records,
                         whole = true,
+                        erasedAt = erasure?.At,
                     },
-                    _ => invocation.Output.Line($"{records:N0} records verified, intact.")
+                    _ => invocation.Output.Line($"{records:N0} records verified, intact.{erased}")
                 );
                 return ExitCode.Ok;
             }

@@ -30,6 +30,7 @@ internal static class RunPrinter
         var run = details.Run;
         output.Line($"run          {run.RunId}  {run.Name}");
         output.Line($"status       {run.Status}{(run.Reason is null ? "" : $": {run.Reason}")}");
+        Erasure(run.ErasedAt, output);
         if (run.HeldBy is { } stop)
             output.Line(Stopped(stop));
         output.Line($"requester    {run.Requester}{(run.BusinessScope is null ? "" : $", about {run.BusinessScope}")}");
@@ -82,6 +83,12 @@ internal static class RunPrinter
         }
         foreach (var entry in details.History ?? [])
             output.Line(Entry(entry));
+    }
+
+    public static void Erasure(DateTimeOffset? erasedAt, Output output)
+    {
+        if (erasedAt is not null)
+            output.Line($"erased       {Output.When(erasedAt)}: its inputs, outputs and texts were removed");
     }
 
     private static void Cost(RunCost? cost, Output output)

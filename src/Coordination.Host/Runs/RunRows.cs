@@ -22,6 +22,7 @@ internal sealed record RunRow
     public string? BusinessScope { get; init; }
     public required DateTimeOffset AcceptedAt { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
+    public DateTimeOffset? ErasedAt { get; init; }
     public DateTimeOffset? DeadlineAt { get; init; }
     public string? FailedStep { get; init; }
     public JsonElement? Compensated { get; init; }

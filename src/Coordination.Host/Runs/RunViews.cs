@@ -15,6 +15,7 @@ internal sealed class RunViews(IQueries database)
     private static readonly Sql Runs = $"""
         select run_id, name, status, reason, requester, business_scope, accepted_at, ended_at, deadline_at, failed_step, compensated, outputs,
           joined_run_id, not_compensated, tenant, priority, fairness_key,
+          (select min(h.at) from coordination.coord_v1_history h where h.run_id = coalesce(r.joined_run_id, r.run_id) and h.event = 'erased') as erased_at,
           case when ended_at is null then (
             select coalesce(w.waits_for, s.waiting_on) || case when c.owner is null then '' when {IsHeld} then ', running' else ', whose worker is gone' end
             from coordination.coord_v1_steps s {OpenClaim} {WaitsOf(Sql.Raw("r.run_id"))}
@@ -111,6 +112,7 @@ internal sealed class RunViews(IQueries database)
             BusinessScope = row.TextOrNull("business_scope"),
             AcceptedAt = row.Time("accepted_at"),
             EndedAt = row.TimeOrNull("ended_at"),
+            ErasedAt = row.TimeOrNull("erased_at"),
             DeadlineAt = row.TimeOrNull("deadline_at"),
             FailedStep = row.TextOrNull("failed_step"),
             Compensated = row.JsonOrNull("compensated"),

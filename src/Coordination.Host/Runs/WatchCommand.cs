@@ -59,6 +59,7 @@ internal static class WatchCommand
                 var end = invocation.Output.IsInteractive
                     ? await LiveAsync(office, run, text, invocation.Output, cancellationToken)
                     : await LinesAsync(office, run, text, invocation.Output, cancellationToken);
+                RunPrinter.Erasure(end.Run.ErasedAt, invocation.Output);
                 invocation.Output.Show(
                     end,
                     _ => invocation.Output.Line(end.Run.Reason is null ? end.Run.Status : $"{end.Run.Status}: {end.Run.Reason}")

@@ -675,3 +675,15 @@ DO $$ BEGIN EXECUTE (SELECT replace(pg_get_functiondef(p.oid), prosrc,
 
 INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
 VALUES ('20261231090100_SplitRuns', '10.0.15');
+
+CREATE TABLE coordination.monitor_quote (matter_id uuid NOT NULL, source_id uuid NOT NULL, PRIMARY KEY (matter_id, source_id));
+CREATE INDEX ix_monitor_quote_source ON coordination.monitor_quote (source_id);
+ALTER TABLE coordination.monitor_matter ADD COLUMN attributed boolean NOT NULL DEFAULT false;
+ALTER TABLE coordination.monitor_notice ADD COLUMN attributed boolean NOT NULL DEFAULT false;
+CREATE INDEX ix_monitor_matter_unattributed ON coordination.monitor_matter (id) WHERE NOT attributed;
+CREATE INDEX ix_monitor_notice_unattributed ON coordination.monitor_notice (id) WHERE NOT attributed;
+CREATE INDEX ix_monitor_usage_requester ON coordination.monitor_usage (substr(requester, 1, 200), day);
+CREATE INDEX ix_monitor_operation_item_run ON coordination.monitor_operation_item (substr(target, 9, 36));
+
+INSERT INTO coordination.__migrations_monitor ("MigrationId", "ProductVersion")
+VALUES ('20261231130400_ErasableCopies', '10.0.15');

@@ -500,3 +500,15 @@ FROM whole_run;
 
 INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
 VALUES ('20261231090100_SplitRuns', '10.0.15');
+
+CREATE TABLE monitor_quote (matter_id TEXT NOT NULL, source_id TEXT NOT NULL, PRIMARY KEY (matter_id, source_id));
+CREATE INDEX ix_monitor_quote_source ON monitor_quote (source_id);
+ALTER TABLE monitor_matter ADD COLUMN attributed INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE monitor_notice ADD COLUMN attributed INTEGER NOT NULL DEFAULT 0;
+CREATE INDEX ix_monitor_matter_unattributed ON monitor_matter (id) WHERE NOT attributed;
+CREATE INDEX ix_monitor_notice_unattributed ON monitor_notice (id) WHERE NOT attributed;
+CREATE INDEX ix_monitor_usage_requester ON monitor_usage (substr(requester, 1, 200), day);
+CREATE INDEX ix_monitor_operation_item_run ON monitor_operation_item (substr(target, 9, 36));
+
+INSERT INTO "__migrations_monitor" ("MigrationId", "ProductVersion")
+VALUES ('20261231130400_ErasableCopies', '10.0.15');

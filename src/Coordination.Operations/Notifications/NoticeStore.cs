@@ -71,9 +71,10 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
         );
 
     /// <summary>Stores a new alert, unless another process has just stored it.</summary>
-    public static Sql Begin(Guid id, string topic, string kind, string title, string href) =>
+    public static Sql Begin(Guid id, string topic, string kind, string title, string href, bool isAttributed) =>
         $"""
-            INSERT INTO coordination.monitor_matter (id, topic, kind, title, href, seen_at, last_seen_at) VALUES ({id}, {topic}, {kind}, {title}, {href}, {Sql.Now}, {Sql.Now})
+            INSERT INTO coordination.monitor_matter (id, topic, kind, title, href, seen_at, last_seen_at, attributed)
+            VALUES ({id}, {topic}, {kind}, {title}, {href}, {Sql.Now}, {Sql.Now}, {isAttributed})
             ON CONFLICT DO NOTHING
             """;
 
@@ -87,10 +88,17 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
     }
 
     /// <summary>Stores a notification, once per alert, receiver and number.</summary>
-    public static Sql Write(Guid id, Guid matter, string receiver, int number, string body) =>
+    public static Sql Write(Guid id, Guid matter, string receiver, int number, string body, bool isAttributed) =>
         $"""
-            INSERT INTO coordination.monitor_notice (id, matter_id, receiver, number, body, status, tries, created_at, due_at)
-            VALUES ({id}, {matter}, {receiver}, {number}, {body}, 'waiting', 0, {Sql.Now}, {Sql.Now}) ON CONFLICT DO NOTHING
+            INSERT INTO coordination.monitor_notice (id, matter_id, receiver, number, body, status, tries, created_at, due_at, attributed)
+            VALUES ({id}, {matter}, {receiver}, {number}, {body}, 'waiting', 0, {Sql.Now}, {Sql.Now}, {isAttributed}) ON CONFLICT DO NOTHING
+            """;
+
+    /// <summary>Records that an alert or its notifications quote a run or a ballot.</summary>
+    public static Sql Quote(Guid matter, Guid source) =>
+        $"""
+            INSERT INTO coordination.monitor_quote (matter_id, source_id) SELECT id, {source} FROM coordination.monitor_matter WHERE id = {matter}
+            ON CONFLICT DO NOTHING
             """;
 
     /// <summary>Deletes alerts and notifications after their retention period.</summary>
@@ -98,6 +106,7 @@ internal sealed class NoticeStore(IUnitOfWorkFactory units, Reads reads)
     {
         yield return $"DELETE FROM coordination.monitor_notice WHERE created_at < (SELECT {-after:fromNow}) AND status <> 'waiting'";
         yield return $"DELETE FROM coordination.monitor_matter WHERE ended_at < (SELECT {-after:fromNow})";
+        yield return $"DELETE FROM coordination.monitor_quote WHERE NOT EXISTS (SELECT 1 FROM coordination.monitor_matter m WHERE m.id = matter_id)";
     }
 
     public Task<IReadOnlyList<DueNotice>> DueAsync(CancellationToken cancellationToken) =>

@@ -166,6 +166,7 @@ internal static class AttentionList
                     ) with
                     {
                         Topic = $"{group.Policy} {group.Tier} {group.Shape}",
+                        Quotes = [.. group.All.Select(ballot => ballot.BallotId)],
                     }
                 ),
         ];
@@ -217,6 +218,7 @@ internal static class AttentionList
             Topic =
                 $"{question.RunName} {question.StepId} {question.AgentType}" + (question.Assignee is null ? "" : $" {question.Assignee}"),
             Assignee = question.Assignee,
+            Quotes = [question.RunId],
             AgentType = question.AgentType,
         };
 
@@ -300,6 +302,7 @@ internal static class AttentionList
         )
         {
             AgentType = type.AgentType,
+            Quotes = now.Waiting.FirstOrDefault(runs => runs.AgentType == type.AgentType)?.RunIds ?? [],
         };
 
     private static Attention Unknown(UnknownAgent one) =>

@@ -19,5 +19,8 @@ internal static class LockAttention
             null,
             $"{Page}/one?tenant={Uri.EscapeDataString(one.Tenant)}&name={Uri.EscapeDataString(one.Name)}",
             1
-        );
+        )
+        {
+            Quotes = one.Holders is [] ? null : [.. one.Holders.Select(request => request.RunId)],
+        };
 }

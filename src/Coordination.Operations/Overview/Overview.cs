@@ -89,6 +89,9 @@ public sealed record Attention(
 
     /// <summary>The team that it concerns. Only notifications need it.</summary>
     internal string? Team { get; init; }
+
+    /// <summary>The runs and ballots whose content its texts quote; null if they are unknown. Erasure finds notifications by them.</summary>
+    internal IReadOnlyList<Guid>? Quotes { get; init; } = [];
 }
 
 /// <summary>What can need a person.</summary>

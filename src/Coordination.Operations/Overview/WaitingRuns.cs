@@ -15,6 +15,8 @@ internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name,
     private const int MaxNamed = 3;
     private const int MaxNameLength = 60;
 
+    public IReadOnlyList<Guid> RunIds { get; init; } = [];
+
     /// <summary>Names who waits, with a leading space. Empty if no run waits.</summary>
     public string Sentence
     {
@@ -44,14 +46,19 @@ internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name,
         {
             var runs = await queries.QueryAsync(
                 Candidates(type.AgentType),
-                row => (Name: row.Text("name"), Requester: row.Text("requester"), Waits: row.Bool("waits")),
+                row => (Id: row.Id("run_id"), Name: row.Text("name"), Requester: row.Text("requester"), Waits: row.Bool("waits")),
                 cancellationToken
             );
             var groups = runs.Where(run => run.Waits)
                 .CountBy(run => (run.Name, run.Requester))
                 .OrderByDescending(group => group.Value)
                 .Select(group => (group.Key.Name, group.Key.Requester, group.Value));
-            all.Add(new WaitingRuns(type.AgentType, [.. groups], runs.Count == MaxRuns));
+            all.Add(
+                new WaitingRuns(type.AgentType, [.. groups], runs.Count == MaxRuns)
+                {
+                    RunIds = [.. runs.Where(run => run.Waits).Select(run => run.Id)],
+                }
+            );
         }
         return all;
     }
@@ -63,7 +70,7 @@ internal sealed record WaitingRuns(string AgentType, IReadOnlyList<(string Name,
         var (worker, undo, limit) = (Sql.Raw(WaitKinds.Worker), Sql.Raw(WaitKinds.Undo), Sql.Raw($"{MaxRuns}"));
         var (position, quoted) = (Sql.Of(dialect => dialect.IsSqlite ? "instr" : "strpos"), $"\"{agentType}\"");
         return $"""
-            SELECT m.name, m.requester, EXISTS (
+            SELECT m.run_id, m.name, m.requester, EXISTS (
               SELECT 1 FROM coordination.coord_v1_steps s WHERE s.run_id = m.run_id AND (
                 (s.status = '{dispatched}' AND s.agent_type = {agentType}) OR (s.status = '{compensating}' AND EXISTS (
                   SELECT 1 FROM coordination.coord_v1_plan_steps p

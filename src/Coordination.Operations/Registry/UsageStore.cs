@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -42,13 +43,17 @@ internal sealed class UsageStore(IUnitOfWorkFactory units)
         );
         var (first, oldestEnd) = found[0];
         var (position, complete) = (new FeedPlace(first, first, []).ToString(), oldestEnd > start ? oldestEnd : start);
-        await units.ExecuteAsync(
+        await using var work = units.Create(alone: true);
+        // An erasure invalidates a pass by raising this row's version, so it must not miss the row.
+        foreach (var statement in MonitorErasure.Fence(sql))
+            work.Execute(statement);
+        work.Execute(
             $"""
             INSERT INTO coordination.monitor_usage_feed (id, version, position, history_from, ballots_from, complete_since, changed_at)
             VALUES (1, 0, {position}, {start}, {start}, {complete}, {start}) ON CONFLICT (id) DO NOTHING
-            """,
-            cancellationToken
+            """
         );
+        await work.CommitAsync(cancellationToken);
     }
 
     public Task<IReadOnlyList<UsageKey>> KeysAsync(DateTimeOffset day, CancellationToken cancellationToken) =>

@@ -166,6 +166,7 @@ internal static class TableRights
         "monitor_operation",
         "monitor_operation_item",
         "monitor_projection",
+        "monitor_quote",
         "monitor_run",
         "monitor_run_source",
         "monitor_secret",

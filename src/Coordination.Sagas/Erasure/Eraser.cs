@@ -67,6 +67,8 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         var faults = await EraseVerifiedAsync(work, tree, cancellationToken);
         await RunErasure.EraseAsync(work, tree, cancellationToken);
         await SpendErasure.EraseAsync(work, tree, await tables.HasAsync(work, "ballot", cancellationToken), cancellationToken);
+        if (await tables.HasAsync(work, "monitor_quote", cancellationToken))
+            await MonitorErasure.EraseAsync(work, tree, cancellationToken);
         work.Execute($"UPDATE coordination.erasure SET sealed = TRUE WHERE id {tree.Ids:in}");
         return tree with { Faults = faults };
     }

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 
 namespace Coordination.Monitor;
 
@@ -77,12 +78,27 @@ internal sealed partial class MatterWatch(
             attention = [.. attention.ExceptBy(reported, MatterRules.TopicOf, StringComparer.Ordinal)];
         var (matters, told, now) = await store.OpenAsync(cancellationToken);
         var plan = MatterRules.Decide(attention, matters, told, options.Notices, now);
-        if (plan is { New: [], GoOn: [], Over: [], Say: [] })
-            return;
+        if (plan is not { New: [], GoOn: [], Over: [], Say: [] })
+            await StoreAsync(plan, now, cancellationToken);
+    }
+
+    /// <summary>Stores a round's changes, without the content that was erased since the round read it.</summary>
+    public async Task StoreAsync(MatterPlan plan, DateTimeOffset now, CancellationToken cancellationToken)
+    {
         await using var work = units.Create(alone: true);
-        foreach (var item in plan.New)
+        foreach (var statement in MonitorErasure.Fence(work.Dialect))
+            work.Execute(statement);
+        var begun = plan.New.Select(item => (Id: Guid.CreateVersion7(), Item: item)).ToList();
+        foreach (var (id, item) in begun)
             work.Execute(
-                NoticeStore.Begin(Guid.CreateVersion7(), MatterRules.TopicOf(item), item.Kind, NoticeBody.Truncate(item.Title), item.Href)
+                NoticeStore.Begin(
+                    id,
+                    MatterRules.TopicOf(item),
+                    item.Kind,
+                    NoticeBody.Truncate(item.Title),
+                    item.Href,
+                    item.Quotes is not null
+                )
             );
         if (plan.GoOn.Count > 0)
             work.Execute(NoticeStore.GoesOn([.. plan.GoOn]));
@@ -98,9 +114,18 @@ internal sealed partial class MatterWatch(
                     saying.Matter.Id,
                     saying.Receiver,
                     saying.Number,
-                    NoticeBody.Of(saying, options, now)
+                    NoticeBody.Of(saying, options, now),
+                    saying.Item.Quotes is not null
                 )
             );
+        var quotes = begun
+            .Concat(plan.Say.Select(saying => (saying.Matter.Id, saying.Item)))
+            .SelectMany(matter => matter.Item.Quotes ?? [], (matter, source) => (Matter: matter.Id, Source: source))
+            .ToHashSet();
+        foreach (var (matter, source) in quotes)
+            work.Execute(NoticeStore.Quote(matter, source));
+        foreach (var statement in MonitorErasure.OfNotices(MonitorErasure.AmongErased(quotes.Select(quote => quote.Source))))
+            work.Execute(statement);
         await work.CommitAsync(cancellationToken);
     }
 

@@ -27,6 +27,8 @@ internal sealed class ComparisonReads(Reads reads, RunPageReads page)
         CancellationToken cancellationToken
     )
     {
+        if ((a.Erasure ?? b.Erasure) is { } erasure)
+            throw erasure.Refuse("it cannot be compared");
         var (valuesA, valuesB) = (await values.OfAsync(a, cancellationToken), await values.OfAsync(b, cancellationToken));
         var json = new JsonComparer(valuesA.Generated, valuesB.Generated, ignored);
         var steps = new Dictionary<string, StepValueDifferences>(StringComparer.Ordinal);

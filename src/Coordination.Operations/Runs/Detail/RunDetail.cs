@@ -59,6 +59,9 @@ public sealed record RunDetail(
 
     /// <summary>The labels of the run, including inherited ones and those of joined submissions.</summary>
     public IReadOnlyList<string>? Labels { get; init; }
+
+    /// <summary>When the run's content was erased; null if it was not.</summary>
+    public DateTimeOffset? ErasedAt { get; init; }
 }
 
 /// <summary>The step that asked for a run, with the name and the status of its own run. Call: the name it gave the run; null: it does not wait for it.</summary>

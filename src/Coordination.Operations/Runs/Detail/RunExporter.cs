@@ -20,10 +20,12 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
     /// <param name="stepId">The only step to export; null for all.</param>
     /// <param name="viewer">Who exports it.</param>
     /// <param name="cancellationToken">Cancels the export.</param>
-    /// <exception cref="Refusal">There is no such run or step, or it is too large.</exception>
+    /// <exception cref="Refusal">There is no such run or step, or it is erased or too large.</exception>
     public async Task<RunRecording> ExportAsync(Guid runId, string? stepId, Viewer viewer, CancellationToken cancellationToken)
     {
         var file = await pages.FileAsync(runId, cancellationToken);
+        if (file.Erasure is { } erasure)
+            throw erasure.Refuse("it cannot be exported for a replay");
         var run = await StateAsync(file.Run.RunId, cancellationToken);
         if (stepId is not null && run.Find(stepId) is null)
             throw Refusal.NotFound($"Run {run.RunId} has no such step. Its steps: {string.Join(", ", run.Steps.Select(step => step.Id))}.");

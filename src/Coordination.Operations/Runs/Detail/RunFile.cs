@@ -105,6 +105,9 @@ internal sealed record RunFile(
         }
     }
 
+    /// <summary>Null unless the run is erased. It also applies to earlier moments.</summary>
+    public RecordedErasure? Erasure { get; init; }
+
     public bool UsesLocks => Run.Locks.Count > 0 || Plan.Any(step => step.Locks.Count + step.Records.Count > 0);
 
     /// <summary>The steps that have their output from another run, and so have no attempts and no calls in this one.</summary>

@@ -33,6 +33,7 @@ internal static class RunMessageNames
             or HistoryEvents.CompensationRetry
             or HistoryEvents.CompensationFailed
             or HistoryEvents.StepStopped => IsTimeout(entry) ? Timer : "step.failed.v1",
+            HistoryEvents.Erased => "erasure",
             HistoryEvents.Stale => entry.Detail.TryGetValue("message", out var type) && ByType.TryGetValue(type, out var id)
                 ? id
                 : "message",

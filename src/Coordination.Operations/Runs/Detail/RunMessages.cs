@@ -68,6 +68,8 @@ internal static class RunMessages
     /// <summary>The message that made the entry happen.</summary>
     private static MessageArrow? Arrived(RunEvent entry, RunAt before, Dictionary<string, PlanStepRow> plan, string requester)
     {
+        if (entry.Event == HistoryEvents.Erased)
+            return null;
         var contract = RunMessageNames.Of(entry);
         var planned = entry.StepId is { } id ? plan.GetValueOrDefault(id) : null;
         var agent = planned is null ? "agent" : Agent(planned, StepWords.IsUndone(before[planned.StepId].Status));

@@ -64,7 +64,10 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
             await PlanAsync(run.RunId, cancellationToken),
             await StepsAsync(run.RunId, cancellationToken),
             await HistoryAsync(run.RunId, cancellationToken)
-        );
+        )
+        {
+            Erasure = await RecordedErasure.FindAsync(reads, run.RunId, cancellationToken),
+        };
     }
 
     /// <summary>Computes a run's current summary, and returns it with the trace id. Only the stuck reason and the version come from the list.</summary>

@@ -74,7 +74,7 @@ internal static class RunPages
         [
             OperationKind.Find(OperationKind.RunCancel)!.Offer(viewer, over),
             .. MayUndo(file) ? new[] { OperationKind.Find(OperationKind.RunUndo)!.Offer(viewer) } : [],
-            .. file.Moment is null && RunStatuses.IsTerminal(file.Run.Status)
+            .. file is { Moment: null, Erasure: null } && RunStatuses.IsTerminal(file.Run.Status)
                 ? new[] { OperationKind.Find(OperationKind.RunAgain)!.Offer(viewer) }
                 : [],
             OperationKind.Find(OperationKind.RunAnswer)!.Offer(viewer, over ?? (asks ? null : "No question is open.")),
@@ -83,7 +83,7 @@ internal static class RunPages
 
     /// <summary>It ended early, and something that can be undone is not. A completed run is undone with the run that has called it.</summary>
     private static bool MayUndo(RunFile file) =>
-        file is { Moment: null, Run.Status: "failed" or "cancelled" or "expired" }
+        file is { Moment: null, Erasure: null, Run.Status: "failed" or "cancelled" or "expired" }
         && !file.History.Any(entry => entry.Event == HistoryEvents.CalledPastPivot)
         && !file.Plan.Any(step => step.Pivot && file.Steps.Any(s => s.StepId == step.StepId && s.Status == StepWords.Done))
         && (

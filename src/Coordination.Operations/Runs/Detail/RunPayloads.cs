@@ -16,6 +16,8 @@ internal static class RunPayloads
 {
     public static Payloads Of(RunFile file, IReadOnlyList<BodyRow> bodies)
     {
+        if (file.Erasure is not null)
+            return new Payloads([]);
         var places = file.Plan.ToDictionary(step => step.StepId, step => step.Position, StringComparer.Ordinal);
         return new Payloads([
             .. bodies

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Operations;
 
 /// <summary>Turns the journal of one step into a transcript that has each message once. Pure. The records may contain anything.</summary>
-internal sealed class TranscriptBuilder
+internal sealed class TranscriptBuilder(bool isErased)
 {
     /// <summary>The approximate limit on the size of a transcript, in characters.</summary>
     public const int MaxSize = 8 * 1024 * 1024;
@@ -30,9 +30,10 @@ internal sealed class TranscriptBuilder
     public bool IsFull => Size >= MaxSize;
 
     /// <param name="records">The step's records, oldest first.</param>
-    public static TranscriptBuilder Of(IEnumerable<JournalRecord> records)
+    /// <param name="isErased">Omits the notes about missing prompts and answers, which would name a wrong cause.</param>
+    public static TranscriptBuilder Of(IEnumerable<JournalRecord> records, bool isErased = false)
     {
-        var builder = new TranscriptBuilder();
+        var builder = new TranscriptBuilder(isErased);
         foreach (var record in records.TakeWhile(_ => !builder.IsFull))
             builder.Add(record);
         return builder;
@@ -91,7 +92,7 @@ internal sealed class TranscriptBuilder
                     .Select(part => part.OmittedBytes is { } bytes ? Omitted(bytes) : MessageOf(part.Json, answerOf: null))
                     .OfType<TranscriptMessage>(),
             ],
-            PromptNote = prompt.Explanation ?? NoteOn(overlap, number),
+            PromptNote = isErased ? null : prompt.Explanation ?? NoteOn(overlap, number),
         };
         previous = (instructions, options);
         entries.Add(EntryOf(record) with { Call = call });
@@ -140,7 +141,7 @@ internal sealed class TranscriptBuilder
                 messages.Add(message);
         }
         call.Answer = messages;
-        if (messages.Count == 0 && record.Status == "succeeded")
+        if (!isErased && messages.Count == 0 && record.Status == "succeeded")
         {
             call.AnswerNote =
                 record.Elsewhere is { } body ? NotLoaded(body)

@@ -36,7 +36,7 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
         steps = steps[(steps.FindIndex(step => step.StepId == query.After) + 1)..]
             .FindAll(step => (query.Step ?? step.StepId) == step.StepId);
         var stored = RunPayloads.Of(file, await BodiesAsync(runId, cancellationToken)).Rows;
-        var sources = await SourcesAsync(runId, cancellationToken);
+        var sources = file.Erasure is null ? await SourcesAsync(runId, cancellationToken) : [];
         var (rows, size) = (new List<StepTranscript>(), 0L);
         foreach (var step in steps.Take(query.Limit).TakeWhile(_ => size < TranscriptBuilder.MaxSize))
         {
@@ -44,9 +44,13 @@ internal sealed class TranscriptReads(Reads reads, RunPageReads page, IAuditTrai
             foreach (var payload in PayloadsOf(step, starts.GetValueOrDefault(step.StepId), stored, sources))
                 payloads.Add(await WholeAsync(runId, payload, cancellationToken));
             var (records, more) = await journal.FirstAsync(file, step.StepId, cancellationToken);
-            var built = TranscriptBuilder.Of(await journal.WithResultsAsync(records, cancellationToken));
+            var built = TranscriptBuilder.Of(
+                await journal.WithResultsAsync(records, cancellationToken),
+                isErased: file.Erasure is not null
+            );
             var notice =
                 more || built.IsFull ? "The transcript is too long to show in full. Its later calls are missing."
+                : file.Erasure is { } erasure ? $"Inputs, outputs and messages were {erasure.InWords}."
                 : starts.GetValueOrDefault(step.StepId) is { Event: HistoryEvents.StepReused } reuse
                     ? $"The step was not executed. Its output is {(reuse.Detail.ContainsKey("corrected") ? "a correction of the one " : "")}from run {reuse.Detail["run"]}."
                 : records is [] && starts.ContainsKey(step.StepId) && time.GetUtcNow() - file.Run.AcceptedAt > ShortestRetention

@@ -21,7 +21,8 @@ internal sealed class MarkProjection(IQueries link, ProjectionReads sources)
         var recorded = await reads.RecordedAsync(ids, activities, cancellationToken);
         var marks = recorded.SelectMany(run => run.Select(mark => (RunId: run.Key, Mark: mark))).ToList();
         var tiny = new HashSet<(Guid RunId, string StepId)>();
-        var plans = runs.Select(run => (Run: run, Used: MarkRules.UsageOf(run.Steps, activities[run.RunId])))
+        var plans = runs.Where(run => !run.IsErased)
+            .Select(run => (Run: run, Used: MarkRules.UsageOf(run.Steps, activities[run.RunId])))
             .Where(one => one.Used.Any(MarkRules.NeedsSample))
             .GroupBy(one => (one.Run.Tenant, one.Run.Name));
         foreach (var plan in plans)

@@ -43,13 +43,13 @@ internal sealed class MarkReads(IQueries link)
             cancellationToken
         );
         return forgotten
-            .Where(entry => entry.Detail.TryGetProperty("forgotten", out _))
+            .Where(entry => entry.Detail.TryGetProperty("forgotten", out var text) && JsonText.Of(text) != Erased.Text)
             .Select(entry => (entry.RunId, Mark: Forgotten(entry.StepId, entry.Detail.GetProperty("forgotten"))))
             .Concat(activities.SelectMany(run => run.SelectMany(MarkRules.Of).Select(mark => (RunId: run.Key, Mark: mark))))
             .ToLookup(one => one.RunId, one => one.Mark);
     }
 
-    /// <summary>Returns the newest completed runs of a tenant's plan, newest first.</summary>
+    /// <summary>Returns the newest completed runs of a tenant's plan that are not erased, newest first.</summary>
     public Task<IReadOnlyList<Guid>> CompletedAsync(string tenant, string name, int limit, CancellationToken cancellationToken) =>
         link.QueryAsync(Completed(tenant, name, limit), row => row.Id("run_id"), cancellationToken);
 
@@ -70,6 +70,7 @@ internal sealed class MarkReads(IQueries link)
         var limit = Sql.Raw($"{count}");
         return $"""
             SELECT run_id, accepted_at, marks FROM coordination.monitor_run WHERE tenant = {tenant} AND name = {name} AND status = 'completed'
+              AND requester <> {Erased.Text}
             ORDER BY accepted_at DESC LIMIT {limit}
             """;
     }

@@ -28,7 +28,7 @@ internal sealed class PostgresLink : IProjectionLink
         settings.CommandTimeout = 30;
         if (settings.Host?.Contains(',', StringComparison.Ordinal) is true)
             settings.TargetSessionAttributes = "primary";
-        // Commits are asynchronous. No statement should wait for a lock, because only this session writes the list's rows.
+        // Commits are asynchronous. Lock waits are short, because only this session and erasures write the list's rows.
         settings.Options = $"{settings.Options} -c synchronous_commit=off -c lock_timeout=2000 -c statement_timeout=20000".Trim();
         postgres.Prepare(builder);
         return Detached.Invoke(builder.Build);

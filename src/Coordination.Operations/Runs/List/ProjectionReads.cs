@@ -89,7 +89,10 @@ internal sealed class ProjectionReads(IQueries link)
 
     public Task<IReadOnlyList<RunSource>> SourcesAsync(Guid[] runs, CancellationToken cancellationToken) =>
         link.QueryAsync(
-            $"SELECT {RunSource.Columns} FROM coordination.monitor_run_source WHERE run_id {runs:in}",
+            $"""
+            SELECT {RunSource.Columns}, (SELECT e.id FROM coordination.erasure e WHERE e.id = s.run_id) IS NOT NULL AS is_erased
+            FROM coordination.monitor_run_source s WHERE run_id {runs:in}
+            """,
             RunSource.Read,
             cancellationToken
         );

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
@@ -24,6 +25,13 @@ internal sealed class ProjectionWrites(SqlDialect dialect)
             WHERE name = 'runs'
             """
         );
+
+    /// <inheritdoc cref="MonitorErasure.Fence"/>
+    public IEnumerable<Statement> Fence() => MonitorErasure.Fence(dialect).Select(Build);
+
+    /// <summary>Clears the rows of the runs that were erased after they were read.</summary>
+    public Statement ClearErased(IEnumerable<RunSource> runs) =>
+        Build(MonitorErasure.OfRunList(MonitorErasure.AmongErased(runs.Where(run => !run.IsErased).Select(run => run.RunId))));
 
     public Statement Remove(Guid[] runs) => Build($"DELETE FROM coordination.monitor_run WHERE run_id {runs:in}");
 

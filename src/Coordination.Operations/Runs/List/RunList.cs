@@ -112,7 +112,7 @@ internal sealed class RunList(IProjectionLink link)
         var counts = before
             .Values.GroupBy(row => row.Status, StringComparer.Ordinal)
             .ToDictionary(g => g.Key, g => -(long)g.Count(), StringComparer.Ordinal);
-        await link.WriteAsync([writes.Remove(gone), .. writes.Count(counts)], cancellationToken);
+        await link.WriteAsync([.. writes.Fence(), writes.Remove(gone), .. writes.Count(counts)], cancellationToken);
         return gone.Length;
     }
 
@@ -132,7 +132,7 @@ internal sealed class RunList(IProjectionLink link)
         var counts = new Dictionary<string, long>(StringComparer.Ordinal);
         void Add(string status, int by) => counts[status] = counts.GetValueOrDefault(status) + by;
         var version = state.Version;
-        var statements = new List<Statement>(sources.Count + 10);
+        var statements = writes.Fence().ToList();
         foreach (var run in sources)
         {
             var row = RunProjection
@@ -150,6 +150,7 @@ internal sealed class RunList(IProjectionLink link)
                 Add(old.Status, -1);
         }
         after = after with { Version = version };
+        statements.Add(writes.ClearErased(sources));
         statements.AddRange(writes.Count(counts));
         statements.Add(writes.Move(after));
         await link.WriteAsync(statements, cancellationToken);

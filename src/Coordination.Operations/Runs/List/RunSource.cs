@@ -28,6 +28,8 @@ internal sealed record RunSource
     /// <summary>W3C trace parent of the submission.</summary>
     public required string? TraceParent { get; init; }
 
+    public bool IsErased { get; init; }
+
     public string? TraceId => TraceParent?.Split('-') is [_, { Length: 32 } trace, ..] ? trace : null;
 
     public static RunSource Read(Row row) =>
@@ -46,6 +48,7 @@ internal sealed record RunSource
             FailedStep = row.TextOrNull("failed_step"),
             Steps = JsonSerializer.Deserialize<List<SourceStep>>(row.Text("steps"), Json) ?? [],
             TraceParent = row.TextOrNull("trace_parent"),
+            IsErased = row.Bool("is_erased"),
         };
 }
 
