@@ -17,7 +17,7 @@ public sealed record RecordVersion
     /// <summary>Starts at 1 and rises by one with every write.</summary>
     public required long Version { get; init; }
 
-    /// <summary>The record's value.</summary>
+    /// <summary>The record's value. It is JSON null if the record was cleared or erased, and <see cref="As{T}"/> then returns the type's default.</summary>
     public required JsonElement Value { get; init; }
 
     /// <summary>The run whose step wrote this version; null if a program or an operator did.</summary>
@@ -34,5 +34,6 @@ public sealed record RecordVersion
 
     /// <summary>Reads the value by the agents' JSON rules. Members that <typeparamref name="T"/> does not declare are ignored.</summary>
     /// <exception cref="JsonException">The value does not fit the type.</exception>
-    public T? As<T>() => AgentJson.Read<T>(Value, Tolerant);
+    public T? As<T>() =>
+        Value.ValueKind == JsonValueKind.Null && typeof(T) != typeof(JsonElement) ? default : AgentJson.Read<T>(Value, Tolerant);
 }

@@ -45,6 +45,9 @@ internal static class SubmitRules
             _ => null,
         };
 
+    /// <inheritdoc cref="LabelRules.Fault"/>
+    public static string? LabelFault(string key, string value) => LabelRules.Fault(key, value);
+
     private static string? LabelFault(IReadOnlyList<KeyValuePair<string, string>> labels) =>
         labels.Count > Bounds.Labels
             ? $"Labels has {labels.Count} entries, and a submission can have at most {Bounds.Labels}."

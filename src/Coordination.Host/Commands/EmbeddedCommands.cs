@@ -22,6 +22,7 @@ internal static class EmbeddedCommands
         "dead-letters list",
         "dead-letters show",
         "effects list",
+        "erasures export",
         "journal show",
         "journal verify",
         "locks list",
@@ -51,7 +52,7 @@ internal static class EmbeddedCommands
     /// beside a running application.
     /// </summary>
     public static IReadOnlyList<string> Writing { get; } =
-    ["runs answer", "runs cancel", "effects resolve", "ballots answer", "stop", "resume"];
+    ["runs answer", "runs cancel", "effects resolve", "ballots answer", "stop", "resume", "runs erase", "records erase", "erasures apply"];
 
     /// <exception cref="CommandFailure">The command does not work on a file; the message says why.</exception>
     public static void ThrowIfRefused(ParseResult arguments)

@@ -19,6 +19,7 @@ internal static class RecordsCommand
             Show(terminal),
             History(terminal),
             Put(terminal),
+            Erase(terminal),
         };
 
     private static Command List(Terminal terminal)
@@ -153,6 +154,24 @@ internal static class RecordsCommand
                     },
                     _ => invocation.Output.Line($"Wrote version {written.Version} of record '{name}'.")
                 );
+            }
+        );
+    }
+
+    private static Command Erase(Terminal terminal)
+    {
+        var options = new NameOptions("record");
+        return ErasureDialog.Attach(
+            new Command("erase", "Erase the value of every version of a record permanently. Its name and version numbers remain.")
+            {
+                options.Name,
+                options.Tenant,
+            }.WithExamples("coordination records erase account/17 --note \"request 2041\""),
+            terminal,
+            (invocation, office, given, cancellationToken) =>
+            {
+                var (tenant, name) = options.Key(invocation);
+                return office.Erasures.PlanRecordAsync(name, given with { Tenant = tenant }, cancellationToken);
             }
         );
     }

@@ -42,6 +42,7 @@ internal static class CoordinationCommand
         root.Add(BackendsCommand.Build(terminal));
         root.Add(LocksCommand.Build(terminal));
         root.Add(RecordsCommand.Build(terminal));
+        root.Add(ErasuresCommand.Build(terminal));
         root.Add(EffectsCommand.Build(terminal));
         root.Add(JournalCommand.Build(terminal));
         root.Add(BallotsCommand.Build(terminal));

@@ -22,6 +22,7 @@ internal static class RunsCommand
             Answer(terminal),
             SendCommand.Build(terminal),
             ExportCommand.Build(terminal),
+            EraseCommand.Build(terminal),
         };
 
     public static Argument<string> RunId()

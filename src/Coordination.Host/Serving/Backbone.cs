@@ -59,6 +59,7 @@ internal static class Backbone
         services.AddSingleton<EnvelopeFactory>();
         services.AddRunClient();
         services.AddOperations();
+        services.AddErasure();
         services.AddSingleton<RunTreeReads>();
         services.AddSingleton<AgentTypeReads>();
         services.AddSingleton<RunPageReads>();

@@ -73,6 +73,8 @@ internal sealed class Office : IAsyncDisposable
 
     public OperationRunner Runner => services.GetRequiredService<OperationRunner>();
 
+    public ErasureDesk Erasures => services.GetRequiredService<ErasureDesk>();
+
     public OperationStore Operations => services.GetRequiredService<OperationStore>();
 
     public RunTreeReads Tree => services.GetRequiredService<RunTreeReads>();

@@ -6,7 +6,19 @@ namespace Coordination.Host.Serving;
 internal static class Refusals
 {
     /// <summary>Makes a command report what the library refuses with the matching exit code.</summary>
-    public static Command Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task> body)
+    public static Command Attach(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task> body) =>
+        AttachWithExitCode(
+            command,
+            terminal,
+            async (invocation, cancellationToken) =>
+            {
+                await body(invocation, cancellationToken);
+                return ExitCode.Ok;
+            }
+        );
+
+    /// <inheritdoc cref="Attach"/>
+    public static Command AttachWithExitCode(Command command, Terminal terminal, Func<Invocation, CancellationToken, Task<int>> body)
     {
         Invocation.Attach(
             command,
@@ -15,8 +27,7 @@ internal static class Refusals
             {
                 try
                 {
-                    await body(invocation, cancellationToken);
-                    return ExitCode.Ok;
+                    return await body(invocation, cancellationToken);
                 }
                 catch (Monitor.Refusal refusal)
                 {

@@ -25,6 +25,7 @@ public static class MonitorRegistration
         services.AddRunReads();
         services.AddWorkReads();
         services.AddOperations();
+        services.AddErasure();
         services.AddOperationRunner();
         if (options.Notices.Line.Count > 0)
         {

@@ -55,6 +55,11 @@ internal static class CommandLines
                 .Of("budgets raise", target.Budget)
                 .Option("usd", given.Usd)
                 .Option("tokens", given.Tokens),
+            OperationKind.RunErase when targets.Count == 1 => PrintedCommand
+                .Of("runs erase", target.Run ?? target.Ballot)
+                .Flag("detached", given.Detached is true)
+                .Flag("records", given.Records is true)
+                .Option("note", reason),
             _ => null,
         };
     }
@@ -70,6 +75,7 @@ internal static class CommandLines
             { Question: { } question } => $"question {question} of step {target.Step}, run {target.Run}",
             { Run: { } run } => $"run {run}",
             { Budget: { } budget } => $"budget {budget}",
+            { Record: { } record } => $"record {record} of tenant {target.Tenant}",
             _ => "nothing",
         };
 

@@ -34,10 +34,11 @@ internal sealed class ResolveEffectAct(Reads reads, RunClient runs, EffectClient
             };
         }
         var asked = await StepQuestion.OfAsync(reads, id, effect.StepId, cancellationToken);
+        // The name goes into the audit log, which cannot be erased, so only the preview shows the scope.
         return new ActLook(
-            $"{effect.Tool} ({effect.Scope}), effect {effect.Key} of run {id}",
+            $"{effect.Tool}, effect {effect.Key} of run {id}",
             $"/runs/{id}/effects",
-            Will(request.Parameters.Verdict, run.IsOver)
+            $"{Will(request.Parameters.Verdict, run.IsOver)} ({effect.Scope})"
         )
         {
             RunId = id,

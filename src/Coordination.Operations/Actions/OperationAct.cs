@@ -29,7 +29,35 @@ internal abstract class OperationAct
         CancellationToken cancellationToken
     );
 
+    /// <summary>Returns the request as it may be stored and audited.</summary>
+    public virtual Task<OperationRequest> ConcealAsync(OperationRequest request, CancellationToken cancellationToken) =>
+        Task.FromResult(request);
+
+    /// <summary>Does the part that belongs to no target, while the original request is known. It may run more than once.</summary>
+    public virtual Task BeginAsync(OperationRequest request, Viewer viewer, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Runs outside any transaction before an operation is reported as finished. It may run more than once.</summary>
+    public virtual Task FinishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     protected static JsonElement Json<T>(T value) => JsonSerializer.SerializeToElement(value, MonitorJson.Options);
+}
+
+/// <summary>An act that selects its own targets, checks their tenants, and previews them together.</summary>
+internal interface ISelectingAct
+{
+    /// <exception cref="Refusal">The selection is invalid, or a target belongs to another tenant.</exception>
+    Task<IReadOnlyList<OperationTarget>> TargetsAsync(
+        OperationRequest request,
+        IReadOnlySet<string>? tenants,
+        DateTimeOffset asOf,
+        CancellationToken cancellationToken
+    );
+
+    Task<(IReadOnlyList<ActLook> Looks, IReadOnlyList<string> Warnings)> PreviewAsync(
+        IReadOnlyList<OperationTarget> targets,
+        OperationRequest request,
+        CancellationToken cancellationToken
+    );
 }
 
 /// <summary>One target, looked at.</summary>
@@ -39,6 +67,9 @@ internal abstract class OperationAct
 internal sealed record ActLook(string Name, string? Href, string Will)
 {
     public Guid? RunId { get; init; }
+
+    /// <summary>Set when the act is carried out.</summary>
+    public Guid? OperationId { get; init; }
 
     /// <summary>Why nothing can be done to it; null: it can be done.</summary>
     public string? Refusal { get; init; }

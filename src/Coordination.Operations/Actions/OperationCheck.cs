@@ -116,6 +116,8 @@ internal static class OperationCheck
         for (var i = 0; i < Math.Min(targets.Count, MostTargets); i++)
         {
             var given = Members(targets[i]);
+            if (kind.Name == OperationKind.RunErase && given is ["ballot"])
+                continue;
             if (TooMuch(targets[i], given, kind) is { } fault)
             {
                 yield return Fault($"targets[{i}]", fault);
@@ -139,6 +141,8 @@ internal static class OperationCheck
                 ("question", target.Question),
                 ("effect", target.Effect),
                 ("budget", target.Budget),
+                ("record", target.Record),
+                ("tenant", target.Tenant),
             }
         )
         {

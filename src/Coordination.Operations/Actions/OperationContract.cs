@@ -23,6 +23,12 @@ public sealed record OperationRequest
 
     /// <summary>Says what would be done, and does nothing.</summary>
     public bool DryRun { get; init; }
+
+    /// <summary>The request as it was sent, if this one conceals a part of it. It is never stored.</summary>
+    internal OperationRequest? Original { get; init; }
+
+    /// <summary>Identifies <see cref="Original"/>. A plain hash could confirm a guess.</summary>
+    internal string? KeyedHash { get; init; }
 }
 
 /// <summary>One thing an operation is done to. Which members are set depends on the kind.</summary>
@@ -48,6 +54,14 @@ public sealed record OperationTarget
     /// <summary>A budget's id.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Budget { get; init; }
+
+    /// <summary>A shared record's name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Record { get; init; }
+
+    /// <summary>The shared record's tenant.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Tenant { get; init; }
 }
 
 /// <summary>Targets by a filter.</summary>
@@ -78,6 +92,9 @@ public sealed record OperationSelect
 
     [JsonIgnore]
     public bool IsOfLetters => Query is null && Budget is null;
+
+    /// <summary>Takes the place of <see cref="Query"/> for values that the query language cannot quote.</summary>
+    internal IReadOnlyList<QueryClause>? Clauses { get; init; }
 }
 
 /// <summary>How it is done. What a kind does not use must be absent.</summary>
@@ -132,6 +149,14 @@ public sealed record OperationParameters
     /// <summary>run.again with fromStep: corrected outputs of reused steps, by step id.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, JsonElement>? Outputs { get; init; }
+
+    /// <summary>run.erase: also erase the detached runs that the runs have submitted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Detached { get; init; }
+
+    /// <summary>run.erase: also erase the shared records that the runs have written.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Records { get; init; }
 }
 
 /// <summary>What was asked and what became of it.</summary>

@@ -38,13 +38,15 @@ internal sealed class OperationDesk(
     {
         if (OperationCheck.Faults(request, asksReason: viewer.Via != "cli") is [_, ..] faults)
             throw Refusal.BadRequest("The operation request is invalid", faults);
+        var act = acts[request.Kind];
+        request = await act.ConcealAsync(request, cancellationToken);
         if (OperationKind.Find(request.Kind)!.Missing(viewer, request.Parameters) is { } role)
         {
             if (!request.DryRun)
                 await RefusedAsync(viewer, request, "forbidden", $"lacks the role {MonitorRoles.NameOf(role)}", cancellationToken);
             throw Refusal.Missing(role);
         }
-        if (viewer.Tenants is { } own && !await IsOfAsync(own, request, cancellationToken))
+        if (viewer.Tenants is { } own && act is not ISelectingAct && !await IsOfAsync(own, request, cancellationToken))
             throw Refusal.NotFound("The target was not found");
         if (!await places.WaitAsync(options.ReadTimeout, cancellationToken))
         {
@@ -57,9 +59,12 @@ internal sealed class OperationDesk(
         }
         try
         {
-            return request.DryRun
-                ? await PreviewAsync(request, viewer, cancellationToken)
-                : await CarryOutAsync(id, request, viewer, cancellationToken);
+            if (request.DryRun)
+                return await PreviewAsync(request, viewer, cancellationToken);
+            var operation = await CarryOutAsync(id, request, viewer, cancellationToken);
+            if (operation.Status == "done")
+                await act.FinishAsync(CancellationToken.None);
+            return operation;
         }
         finally
         {
@@ -67,12 +72,18 @@ internal sealed class OperationDesk(
         }
     }
 
+    /// <summary>Executes one of several requests of an operator's process. The caller has checked them, and finishes the act once after the last.</summary>
+    public async Task<Operation> SubmitPartAsync(Guid id, OperationRequest request, Viewer viewer, CancellationToken cancellationToken) =>
+        await CarryOutAsync(id, await acts[request.Kind].ConcealAsync(request, cancellationToken), viewer, cancellationToken);
+
     /// <summary>Whether what is asked for is about these tenants' work alone. Timers, dead letters and budgets are nobody's.</summary>
     private async Task<bool> IsOfAsync(IReadOnlySet<string> own, OperationRequest request, CancellationToken cancellationToken)
     {
         if (request.Select is { } select)
             return select.Query is not null;
         var targets = request.Targets!;
+        if (targets is [{ Record: not null, Tenant: { } tenant }])
+            return own.Contains(tenant);
         if (targets.Any(target => target.Run is null && target.Ballot is null))
             return false;
         var (runs, ballots) = (targets.Select(target => target.Run).OfType<Guid>(), targets.Select(target => target.Ballot).OfType<Guid>());
@@ -80,14 +91,25 @@ internal sealed class OperationDesk(
             && (!ballots.Any() || await tenants.HaveBallotsAsync(own, ballots, cancellationToken));
     }
 
+    private async Task<IReadOnlyList<OperationTarget>> TargetsAsync(
+        OperationRequest request,
+        Viewer viewer,
+        DateTimeOffset asOf,
+        CancellationToken cancellationToken
+    ) =>
+        acts[request.Kind] is ISelectingAct act
+            ? [.. (await act.TargetsAsync(request, viewer.Tenants, asOf, cancellationToken)).Take(OperationSelection.Most)]
+            : await selection.TargetsAsync(request, viewer.Tenants, asOf, cancellationToken);
+
     private async Task<Operation> CarryOutAsync(Guid id, OperationRequest request, Viewer viewer, CancellationToken cancellationToken)
     {
         if (await KnownAsync(id, request, viewer, cancellationToken) is { } known)
             return known;
         var asOf = request.Select?.AsOf ?? await selection.NowAsync(cancellationToken);
-        var targets = await selection.TargetsAsync(request, viewer.Tenants, asOf, cancellationToken);
+        var targets = await TargetsAsync(request, viewer, asOf, cancellationToken);
         if (targets.Count == 0)
             throw Refusal.Of(HttpStatusCode.Conflict, "NOTHING_TO_DO", "Nothing matches the selection any more");
+        await acts[request.Kind].BeginAsync(request, viewer, cancellationToken);
         return request.Select is null && targets.Count == 1
             ? await DoAsync(id, request, targets[0], viewer, cancellationToken)
             : await BeginAsync(id, request, targets, viewer, owner: null, cancellationToken);
@@ -172,7 +194,7 @@ internal sealed class OperationDesk(
         try
         {
             work.Execute(store.Insert(id, request, Hash(request), viewer, "done", total: 1, owner: null));
-            var done = await act.DoAsync(work, look, request, viewer, cancellationToken);
+            var done = await act.DoAsync(work, look with { OperationId = id }, request, viewer, cancellationToken);
             foreach (var insert in OperationStore.InsertItems(id, [target], "done", done))
                 work.Execute(insert);
             work.Execute(audit.Line(OperationItems.Line(look, request, viewer, "done", done, id)));
@@ -245,29 +267,11 @@ internal sealed class OperationDesk(
     private async Task<Operation> PreviewAsync(OperationRequest request, Viewer viewer, CancellationToken cancellationToken)
     {
         var asOf = request.Select?.AsOf ?? await selection.NowAsync(cancellationToken);
-        var targets = await selection.TargetsAsync(request, viewer.Tenants, asOf, cancellationToken);
-        var looks = new List<ActLook>();
-        foreach (var target in targets.Take(Sample))
-        {
-            var look = await acts[request.Kind].LookAsync(target, request, viewer, cancellationToken);
-            // The difference shows the body as it was.
-            if (look.Diff is not null)
-            {
-                await audit.WriteAsync(
-                    new AuditEntry(
-                        viewer,
-                        "payload.read",
-                        $"dead-letter/{target.Letter}",
-                        look.RunId,
-                        "done",
-                        Detail: "dry run of an edit"
-                    ),
-                    cancellationToken
-                );
-            }
-            looks.Add(look);
-        }
-        var warnings = new List<string>();
+        var targets = await TargetsAsync(request, viewer, asOf, cancellationToken);
+        var (looks, notes) = acts[request.Kind] is ISelectingAct act
+            ? await act.PreviewAsync(targets, request, cancellationToken)
+            : (await SampleAsync(targets, request, viewer, cancellationToken), Array.Empty<string>());
+        var warnings = new List<string>(notes);
         if (targets.Count == OperationSelection.Most)
             warnings.Add($"The selection is limited to the first {OperationSelection.Most} matches.");
         if (looks is [{ Refusal: { } why }] && targets.Count == 1)
@@ -293,12 +297,14 @@ internal sealed class OperationDesk(
                 targets.Count,
                 asOf,
                 [
-                    .. looks.Select(look => new OperationItem(
-                        look.Name,
-                        look.Href,
-                        look.Refusal is null ? "waiting" : "skipped",
-                        look.Refusal ?? look.Will
-                    )),
+                    .. looks
+                        .Take(Sample)
+                        .Select(look => new OperationItem(
+                            look.Name,
+                            look.Href,
+                            look.Refusal is null ? "waiting" : "skipped",
+                            look.Refusal ?? look.Will
+                        )),
                 ],
                 warnings,
                 [.. looks.SelectMany(look => look.Problems)],
@@ -306,6 +312,37 @@ internal sealed class OperationDesk(
             ),
             CommandLine = CommandLines.Of(request),
         };
+    }
+
+    private async Task<IReadOnlyList<ActLook>> SampleAsync(
+        IReadOnlyList<OperationTarget> targets,
+        OperationRequest request,
+        Viewer viewer,
+        CancellationToken cancellationToken
+    )
+    {
+        var looks = new List<ActLook>();
+        foreach (var target in targets.Take(Sample))
+        {
+            var look = await acts[request.Kind].LookAsync(target, request, viewer, cancellationToken);
+            // The difference shows the body as it was.
+            if (look.Diff is not null)
+            {
+                await audit.WriteAsync(
+                    new AuditEntry(
+                        viewer,
+                        "payload.read",
+                        $"dead-letter/{target.Letter}",
+                        look.RunId,
+                        "done",
+                        Detail: "dry run of an edit"
+                    ),
+                    cancellationToken
+                );
+            }
+            looks.Add(look);
+        }
+        return looks;
     }
 
     private async Task<Operation> ShowAsync(StoredOperation operation, CancellationToken cancellationToken)
@@ -350,5 +387,5 @@ internal sealed class OperationDesk(
         };
 
     private static string Hash(OperationRequest request) =>
-        Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(request, MonitorJson.Options)));
+        request.KeyedHash ?? Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(request, MonitorJson.Options)));
 }

@@ -27,6 +27,10 @@ internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore st
         }
     }
 
+    /// <inheritdoc cref="OperationAct.FinishAsync"/>
+    public Task FinishAsync(StoredOperation operation, CancellationToken cancellationToken) =>
+        acts[operation.Kind].FinishAsync(cancellationToken);
+
     private async Task<string?> CarryOutAsync(StoredOperation operation, StoredItem item, string owner, CancellationToken cancellationToken)
     {
         var viewer = new Viewer(operation.Actor, new HashSet<MonitorRole>(), operation.Via);
@@ -98,7 +102,7 @@ internal sealed class OperationItems(IUnitOfWorkFactory units, OperationStore st
     {
         await using var work = units.Create(alone: true);
         if (act is not null)
-            detail = await act.DoAsync(work, look, request, viewer, cancellationToken);
+            detail = await act.DoAsync(work, look with { OperationId = held.Id }, request, viewer, cancellationToken);
         foreach (var statement in store.Settle(held.Id, item.Position, status, detail, held.Owner))
             work.Execute(statement);
         work.Execute(audit.Line(Line(look, request, viewer, status == "skipped" ? "refused" : status, detail, held.Id)));

@@ -32,6 +32,8 @@ internal sealed record OperationKind(
     public const string LetterEdit = "dead-letter.edit";
     public const string LetterDiscard = "dead-letter.discard";
     public const string BudgetRaise = "budget.raise";
+    public const string RunErase = "run.erase";
+    public const string RecordErase = "record.erase";
 
     public static IReadOnlyList<OperationKind> All { get; } =
     [
@@ -57,10 +59,12 @@ internal sealed record OperationKind(
         ),
         new(LetterDiscard, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["letter"], ["perSecond"]),
         new(BudgetRaise, [MonitorRole.Approver], NeedsReason: false, ForMany: false, ["budget"], ["usd", "tokens"]),
+        new(RunErase, [MonitorRole.Operator], NeedsReason: true, ForMany: true, ["run"], ["detached", "records", "perSecond"]),
+        new(RecordErase, [MonitorRole.Operator], NeedsReason: true, ForMany: false, ["record", "tenant"], []),
     ];
 
     /// <summary>Whether a filter of the run list chooses its targets, and not one of dead letters.</summary>
-    public bool IsOfRuns => Name is RunCancel or RunAgain;
+    public bool IsOfRuns => Name is RunCancel or RunAgain or RunErase;
 
     public static OperationKind? Find(string name) => All.FirstOrDefault(kind => kind.Name == name);
 

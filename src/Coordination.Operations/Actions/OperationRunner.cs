@@ -64,6 +64,7 @@ internal sealed partial class OperationRunner(
                     pace.Done();
                 }
             }
+            await targets.FinishAsync(operation, cancellationToken);
             await store.FinishAsync(id, CancellationToken.None);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -98,8 +99,8 @@ internal sealed partial class OperationRunner(
             {
                 foreach (var operation in await store.OrphansAsync(stoppingToken))
                 {
-                    // A command that was interrupted: whoever started it may have meant to stop it.
-                    if (operation.Via == "cli")
+                    // A command that was interrupted: whoever started it may have meant to stop it. A confirmed erasure must finish.
+                    if (operation.Via == "cli" && operation.Kind != OperationKind.RunErase)
                         await units.ExecuteAsync(store.Turn(operation.Id, "suspended", "running"), stoppingToken);
                     else if (mine.Count < MostAtOnce && !mine.ContainsKey(operation.Id))
                         Carry(operation.Id, stoppingToken);

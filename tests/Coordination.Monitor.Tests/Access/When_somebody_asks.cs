@@ -287,6 +287,12 @@ public sealed class When_somebody_asks
                 targets = new[] { new { ballot = id } },
                 parameters = new { right = "x" },
             },
+            OperationKind.RecordErase => new
+            {
+                kind,
+                targets = new[] { new { record = "r", tenant = "default" } },
+                reason = "x",
+            },
             OperationKind.BallotCancel => new
             {
                 kind,

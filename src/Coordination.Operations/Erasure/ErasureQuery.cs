@@ -1,0 +1,96 @@
+using Coordination.Persistence;
+
+namespace Coordination.Operations;
+
+/// <summary>Selects runs and ballots by exact values. It reads their own tables, because the run list lags and forgets deleted runs.</summary>
+internal sealed class ErasureQuery
+{
+    private readonly IReadOnlyList<QueryClause> clauses;
+
+    /// <exception cref="Refusal">The query is invalid, or has a clause that erasure does not support.</exception>
+    public ErasureQuery(OperationSelect select)
+    {
+        if (select is not { Group: null, Reason: null, Type: null, Run: null })
+            throw Invalid("An erasure selects by query only.");
+        var parsed = QueryText.Parse(select.Query);
+        if (select.Clauses is null && parsed.Problems is [var problem, ..])
+            throw Invalid(problem.Message);
+        clauses = select.Clauses ?? parsed.Clauses;
+        if (
+            clauses.FirstOrDefault(clause => clause.Negated || clause.Field is not ("label" or "scope" or "requester" or "tenant")) is
+            { } other
+        )
+            throw Invalid($"An erasure cannot select by '{other.Text}'. Use label:, scope:, requester: and tenant:, without negation.");
+        if (clauses.All(clause => clause.Field == "tenant"))
+            throw Invalid("An erasure needs label:, scope: or requester:.");
+    }
+
+    /// <summary>The values that may name a person.</summary>
+    public IEnumerable<string> Subjects =>
+        clauses
+            .Where(clause => clause.Field != "tenant")
+            .SelectMany(clause => clause.Field == "label" ? clause.Values.Select(ValueOf) : clause.Values);
+
+    /// <summary>The requesters whose runs are all selected.</summary>
+    public IReadOnlyList<string> Requesters =>
+        clauses.Any(clause => clause.Field is "label" or "scope") ? [] : [.. Narrow(null, "requester")!];
+
+    /// <summary>Returns the selected tenants among the allowed ones. Null means all.</summary>
+    public IReadOnlySet<string>? TenantsOf(IReadOnlySet<string>? allowed) => Narrow(allowed, "tenant");
+
+    public static string ValueOf(string label) => label.Split('=', 2)[^1];
+
+    /// <summary>Returns the matches, without the children and ballots of other matches.</summary>
+    public async Task<IReadOnlyList<OperationTarget>> TargetsAsync(
+        IUnitOfWorkFactory units,
+        IReadOnlySet<string>? tenants,
+        DateTimeOffset asOf,
+        CancellationToken cancellationToken
+    )
+    {
+        tenants = TenantsOf(tenants);
+        var matches = Sql.Join(" INTERSECT ", clauses.Where(clause => clause.Field != "tenant").Select(Matches));
+        var rows = await units.QueryAsync(
+            $"""
+            SELECT DISTINCT m.id, m.tenant, m.kind, COALESCE(c.parent_run_id, b.run_id) AS parent FROM ({matches}) AS m
+            LEFT JOIN coordination.run r ON r.run_id = m.id
+            LEFT JOIN coordination.run_child c ON c.run_id = m.id
+            LEFT JOIN coordination.ballot b ON b.ballot_id = m.id AND m.kind = 'ballot'
+            WHERE COALESCE(r.accepted_at, b.opened_at, {asOf}) <= {asOf} ORDER BY m.id
+            """,
+            row => (Id: row.Id("id"), Tenant: row.Text("tenant"), IsBallot: row.Text("kind") == "ballot", Parent: row.IdOrNull("parent")),
+            cancellationToken
+        );
+        var runs = rows.Where(row => !row.IsBallot).Select(row => (row.Id, row.Tenant)).ToHashSet();
+        return
+        [
+            .. rows.Where(row => tenants?.Contains(row.Tenant) is not false)
+                .Where(row => row.Parent is not { } parent || !runs.Contains((parent, row.Tenant)))
+                .Select(row => row.IsBallot ? new OperationTarget { Ballot = row.Id } : new OperationTarget { Run = row.Id }),
+        ];
+    }
+
+    private IReadOnlySet<string>? Narrow(IReadOnlySet<string>? allowed, string name) =>
+        clauses
+            .Where(clause => clause.Field == name)
+            .Aggregate(
+                allowed,
+                (left, clause) => clause.Values.Where(value => left?.Contains(value) is not false).ToHashSet(StringComparer.Ordinal)
+            );
+
+    private static Sql Matches(QueryClause clause)
+    {
+        if (clause.Field == "label")
+            return $"SELECT run_id AS id, tenant, kind FROM coordination.run_label WHERE label {clause.Values:in}";
+        Sql runs = $"SELECT run_id AS id, tenant, 'run' AS kind FROM coordination.run";
+        if (clause.Field == "scope")
+            return $"{runs} WHERE business_scope {clause.Values:in}";
+        return $"""
+            SELECT id, tenant, kind FROM ({runs} WHERE requester {clause.Values:in}
+              UNION ALL SELECT ballot_id, tenant, 'ballot' FROM coordination.ballot WHERE requester {clause.Values:in}) AS requested
+            """;
+    }
+
+    private static Refusal Invalid(string message) =>
+        Refusal.BadRequest("The query is invalid", new BodyProblem("BAD_QUERY", "select.query", message));
+}
