@@ -12,6 +12,7 @@ CREATE TABLE coordination.stored_body (
 );
 CREATE INDEX ix_stored_body_stored_at ON coordination.stored_body USING btree (stored_at) WHERE piece = 0;
 CREATE TRIGGER stored_body_of_team BEFORE INSERT ON coordination.stored_body FOR EACH ROW WHEN (new.written_by ~~ 'team-%'::text) EXECUTE FUNCTION coordination.confine_to_own_runs();
+CREATE TRIGGER stored_body_stays_erased BEFORE INSERT ON coordination.stored_body FOR EACH ROW EXECUTE FUNCTION coordination.erasure_guard();
 
 CREATE OR REPLACE VIEW coordination.coord_v1_bodies AS SELECT run_id, hash, piece, bytes FROM coordination.stored_body WHERE is_payload;
 

@@ -35,6 +35,7 @@ CREATE INDEX ix_step_claim_needs ON coordination.step_claim USING btree (agent_t
 CREATE INDEX ix_step_claim_open ON coordination.step_claim USING btree (agent_type, expires_at) WHERE state::text = 'open'::text;
 CREATE UNIQUE INDEX ix_step_claim_run_id_step_id_attempt_compensating ON coordination.step_claim USING btree (run_id, step_id, attempt, compensating);
 CREATE INDEX ix_step_claim_stopped ON coordination.step_claim USING btree (claimed_at) WHERE state::text = 'done'::text AND cancel_requested AND epoch > 0;
+CREATE TRIGGER step_claim_stays_erased BEFORE INSERT ON coordination.step_claim FOR EACH ROW EXECUTE FUNCTION coordination.erasure_guard();
 
 CREATE OR REPLACE VIEW coordination.coord_v1_agent_work AS
 SELECT agent_type, owner, count(*) AS claims, count(since) AS waiting, min(since) AS oldest_wait_at

@@ -35,6 +35,7 @@ CREATE INDEX ix_dead_letter_group_id ON coordination.dead_letter USING btree (gr
 CREATE INDEX ix_dead_letter_message_id ON coordination.dead_letter USING btree (message_id);
 CREATE INDEX ix_dead_letter_open ON coordination.dead_letter USING btree (id) WHERE state = 'open'::text;
 CREATE INDEX ix_dead_letter_settled_at ON coordination.dead_letter USING btree (settled_at) WHERE settled_at IS NOT NULL;
+CREATE TRIGGER dead_letter_stays_erased BEFORE INSERT ON coordination.dead_letter FOR EACH ROW EXECUTE FUNCTION coordination.erasure_guard();
 
 CREATE OR REPLACE VIEW coordination.coord_v1_dead_letter_bodies AS
 SELECT id, content_type, body, meta FROM coordination.dead_letter;

@@ -15,9 +15,30 @@ CREATE TABLE coordination.erasure (
     CONSTRAINT erasure_pkey PRIMARY KEY (id)
 );
 CREATE INDEX ix_erasure_erased_at ON coordination.erasure USING btree (erased_at);
+CREATE INDEX ix_erasure_root_id ON coordination.erasure USING btree (root_id);
 CREATE TRIGGER erasure_append_only BEFORE DELETE OR UPDATE ON coordination.erasure FOR EACH ROW EXECUTE FUNCTION coordination.erasure_is_append_only();
 CREATE TRIGGER erasure_no_truncate BEFORE TRUNCATE ON coordination.erasure FOR EACH STATEMENT EXECUTE FUNCTION coordination.erasure_is_append_only();
 CREATE CONSTRAINT TRIGGER erasure_sealed AFTER INSERT ON coordination.erasure DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION coordination.erasure_is_sealed();
+
+CREATE OR REPLACE FUNCTION coordination.erasure_guard()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+AS $function$
+BEGIN
+    IF TG_TABLE_NAME <> 'dead_letter' THEN
+        IF EXISTS (SELECT FROM coordination.erasure e WHERE e.id = NEW.run_id AND e.sealed) THEN
+            RETURN NULL;
+        END IF;
+    ELSIF EXISTS (SELECT FROM coordination.erasure e WHERE e.id = NEW.group_id) THEN
+        NEW.body := '{}'; NEW.detail := 'erased'; NEW.meta := NULL; NEW.failures := NULL; NEW.state := 'discarded';
+        NEW.settled_at := NEW.parked_at; NEW.settled_by := 'erasure'; NEW.settled_because := 'Its run or ballot was erased.';
+    END IF;
+    RETURN NEW;
+END $function$;
+REVOKE EXECUTE ON FUNCTION coordination.erasure_guard() FROM PUBLIC;
 
 CREATE OR REPLACE FUNCTION coordination.erasure_is_append_only()
  RETURNS trigger
@@ -39,4 +60,18 @@ BEGIN
         RAISE EXCEPTION 'the erasure of % must be sealed in the transaction that inserts it', NEW.id;
     END IF;
     RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION coordination.erasure_time(of_id uuid)
+ RETURNS timestamp with time zone
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    PERFORM coordination.require_right('SELECT', 'erasure', 'own_run', 'step_claim', 'feed_event', 'dead_letter');
+    RETURN (SELECT e.erased_at FROM coordination.erasure e WHERE e.id = of_id AND (left(CAST(SESSION_USER AS text), 5) <> 'team-'
+        OR e.tenant = (SELECT t.tenant FROM coordination.team t WHERE t.name = substr(SESSION_USER, 6) COLLATE "default")));
 END $function$;

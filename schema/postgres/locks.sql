@@ -40,6 +40,7 @@ CREATE TABLE coordination.shared_record (
 );
 CREATE INDEX ix_shared_record_current ON coordination.shared_record USING btree (tenant, name) WHERE replaced_at IS NULL;
 CREATE INDEX ix_shared_record_replaced ON coordination.shared_record USING btree (replaced_at) WHERE replaced_at IS NOT NULL;
+CREATE INDEX ix_shared_record_run_id ON coordination.shared_record USING btree (run_id) WHERE run_id IS NOT NULL;
 
 CREATE SEQUENCE coordination.lock_token START 1 INCREMENT 1 CACHE 1;
 

@@ -11,6 +11,8 @@ CREATE TABLE "stored_body" (
     CONSTRAINT "pk_stored_body" PRIMARY KEY ("run_id", "hash", "piece")
 );
 CREATE INDEX "ix_stored_body_stored_at" ON "stored_body" ("stored_at") WHERE piece = 0;
+CREATE TRIGGER stored_body_stays_erased BEFORE INSERT ON stored_body WHEN EXISTS (SELECT 1 FROM erasure WHERE id = NEW.run_id AND sealed)
+BEGIN SELECT RAISE(IGNORE); END;
 
 CREATE VIEW coord_v1_bodies AS SELECT run_id, hash, piece, bytes FROM stored_body WHERE is_payload;
 

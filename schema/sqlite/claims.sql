@@ -34,6 +34,8 @@ CREATE INDEX "ix_step_claim_needs" ON "step_claim" ("agent_type") WHERE state = 
 CREATE INDEX "ix_step_claim_open" ON "step_claim" ("agent_type", "expires_at") WHERE state = 'open';
 CREATE UNIQUE INDEX "ix_step_claim_run_id_step_id_attempt_compensating" ON "step_claim" ("run_id", "step_id", "attempt", "compensating");
 CREATE INDEX "ix_step_claim_stopped" ON "step_claim" ("claimed_at") WHERE state = 'done' AND cancel_requested AND epoch > 0;
+CREATE TRIGGER step_claim_stays_erased BEFORE INSERT ON step_claim WHEN EXISTS (SELECT 1 FROM erasure WHERE id = NEW.run_id AND sealed)
+BEGIN SELECT RAISE(IGNORE); END;
 
 CREATE VIEW coord_v1_agent_work AS
 SELECT agent_type, owner, count(*) AS claims, count(since) AS waiting, min(since) AS oldest_wait_at

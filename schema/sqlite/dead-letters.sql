@@ -33,6 +33,16 @@ CREATE INDEX "ix_dead_letter_group_id" ON "dead_letter" ("group_id") WHERE group
 CREATE INDEX "ix_dead_letter_message_id" ON "dead_letter" ("message_id");
 CREATE INDEX "ix_dead_letter_open" ON "dead_letter" ("id") WHERE state = 'open';
 CREATE INDEX "ix_dead_letter_settled_at" ON "dead_letter" ("settled_at") WHERE settled_at IS NOT NULL;
+CREATE TRIGGER dead_letter_stays_erased BEFORE INSERT ON dead_letter
+WHEN NEW.state = 'open' AND EXISTS (SELECT 1 FROM erasure WHERE id = NEW.group_id)
+BEGIN
+    INSERT INTO dead_letter (direction, endpoint, reason, parked_at, attempts, message_id, group_id, message_type, destination, content_type,
+        mandatory, body, detail, state, settled_at, settled_by, settled_because)
+    VALUES (NEW.direction, NEW.endpoint, NEW.reason, NEW.parked_at, NEW.attempts, NEW.message_id, NEW.group_id, NEW.message_type,
+        NEW.destination, NEW.content_type, NEW.mandatory, CAST('{}' AS BLOB), 'erased', 'discarded', NEW.parked_at, 'erasure',
+        'Its run or ballot was erased.');
+    SELECT RAISE(IGNORE);
+END;
 
 CREATE VIEW coord_v1_dead_letter_bodies AS
 SELECT id, content_type, body, meta FROM dead_letter;

@@ -14,6 +14,7 @@ CREATE TABLE erasure (
     ballot_verdict TEXT
 );
 CREATE INDEX ix_erasure_erased_at ON erasure (erased_at);
+CREATE INDEX ix_erasure_root_id ON erasure (root_id);
 CREATE TRIGGER erasure_no_delete BEFORE DELETE ON erasure
 BEGIN SELECT RAISE(ABORT, 'erasure is append-only: DELETE is refused'); END;
 CREATE TRIGGER erasure_no_replace BEFORE INSERT ON erasure WHEN EXISTS (SELECT 1 FROM erasure WHERE id = NEW.id)

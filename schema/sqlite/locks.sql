@@ -38,6 +38,7 @@ CREATE TABLE shared_record (
 );
 CREATE INDEX ix_shared_record_current ON shared_record (tenant, name) WHERE replaced_at IS NULL;
 CREATE INDEX ix_shared_record_replaced ON shared_record (replaced_at) WHERE replaced_at IS NOT NULL;
+CREATE INDEX ix_shared_record_run_id ON shared_record (run_id) WHERE run_id IS NOT NULL;
 
 CREATE VIEW coord_v1_locks AS
 SELECT tenant, name, run_id, NULLIF(step_id, '') AS step_id, undo AS compensating, agent_type,

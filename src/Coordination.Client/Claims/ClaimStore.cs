@@ -13,6 +13,9 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner owner, TimeProvider time)
 {
+    /// <summary>Every attempt of an erased run or ballot counts as closed, also after its claim was deleted.</summary>
+    private static readonly ClaimState OfErasedRun = new(Guid.Empty, false, null, 0, false);
+
     private readonly SqlDialect sql = units.Dialect;
     private readonly string table = units.Dialect.Table("step_claim");
 
@@ -32,7 +35,7 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
         var rows = await work.QueryAsync(
             new Statement(
                 $"""
-                SELECT clock.now, c.id, c.state, c.owner, c.epoch, c.expires_at <= clock.now
+                SELECT clock.now, c.id, c.state, c.owner, c.epoch, c.expires_at <= clock.now, {ErasureTime.Of(sql, "@run")}
                 FROM (SELECT {sql.Now} AS now) AS clock
                 LEFT JOIN {table} AS c ON c.run_id = @run AND c.step_id = @step AND c.attempt = @attempt AND c.compensating = @compensating
                 """,
@@ -44,15 +47,15 @@ internal sealed partial class ClaimStore(IUnitOfWorkFactory units, ClaimOwner ow
             row =>
                 (
                     sql.ReadTime(row, 0),
-                    row.IsDBNull(1)
-                        ? null
-                        : new ClaimState(
-                            sql.ReadGuid(row, 1),
-                            string.Equals(row.GetString(2), "open", StringComparison.Ordinal),
-                            row.IsDBNull(3) ? null : row.GetString(3),
-                            row.GetInt64(4),
-                            row.IsDBNull(3) || row.GetBoolean(5)
-                        )
+                    !row.IsDBNull(6) ? OfErasedRun
+                    : row.IsDBNull(1) ? null
+                    : new ClaimState(
+                        sql.ReadGuid(row, 1),
+                        string.Equals(row.GetString(2), "open", StringComparison.Ordinal),
+                        row.IsDBNull(3) ? null : row.GetString(3),
+                        row.GetInt64(4),
+                        row.IsDBNull(3) || row.GetBoolean(5)
+                    )
                 ),
             cancellationToken
         );

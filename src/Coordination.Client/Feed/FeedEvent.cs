@@ -65,4 +65,7 @@ public sealed record FeedEvent
 
     /// <summary>0 to 100; null when unknown.</summary>
     public int? Percent { get; init; }
+
+    /// <summary>On the last event: when the run's content was erased, or null. The feed of an erased run has no texts.</summary>
+    public DateTimeOffset? ErasedAt { get; init; }
 }

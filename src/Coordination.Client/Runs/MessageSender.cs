@@ -49,6 +49,11 @@ internal sealed class MessageSender(
 
     private async Task<SendResult> BeforeAdmissionAsync(NewMessage message, CancellationToken cancellationToken)
     {
+        if (await ErasureTime.FindAsync(units, message.RunId, cancellationToken) is not null)
+        {
+            return new SendResult(SendOutcome.RunEnded) { Status = Erased.Text };
+        }
+
         var started = time.GetTimestamp();
         var isComing = recent.Contains(message.RunId) || await IsInOutboxAsync(message.RunId, cancellationToken);
         while (true)

@@ -47,7 +47,7 @@ public sealed partial class RunClient
     )
     {
         var ended = await WaitAsync(run.RunId, timeout, cancellationToken).ConfigureAwait(false);
-        return ended.Status == "completed" ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
+        return ended is { Status: "completed", ErasedAt: null } ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
     }
 #pragma warning restore RS0026
 }

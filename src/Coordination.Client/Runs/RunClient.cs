@@ -185,6 +185,11 @@ public sealed partial class RunClient
         await CallerContext.Leave();
         await PeopleRight.RequireAsync(units, cancellationToken);
         runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
+        if (await ErasureTime.FindAsync(units, runId, cancellationToken) is { } erasedAt)
+        {
+            throw new InvalidOperationException(ErasureTime.NoUndo(runId, erasedAt));
+        }
+
         await using var work = units.Create();
         commands.Undo(work, runId, await TenantAsync(runId, cancellationToken), requestedBy, note);
         await work.CommitAsync(cancellationToken);
@@ -214,6 +219,11 @@ public sealed partial class RunClient
             throw new ArgumentException($"There is no run {runId}.", nameof(runId));
         }
 
+        if (source.ErasedAt is { } erasedAt)
+        {
+            throw new InvalidOperationException(ErasureTime.NoRerun(runId, erasedAt));
+        }
+
         if (!source.IsTerminal)
         {
             throw new InvalidOperationException($"Run {runId} is {source.Status} and has not ended. Wait for it, or cancel it.");
@@ -227,7 +237,7 @@ public sealed partial class RunClient
             options?.RequestedBy ?? RunSubmissions.ThisProgram
         );
         await CurrentStep.FlushAsync();
-        if (await queries.EarlierAsync(rerun.Message.RunId, cancellationToken) is (_, { } refusedAt))
+        if (await queries.EarlierAsync(rerun.Message.RunId, cancellationToken) is { RefusedAt: { } refusedAt })
         {
             results.ForgetRefusal(rerun.Message.RunId, refusedAt);
         }

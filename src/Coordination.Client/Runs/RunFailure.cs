@@ -27,6 +27,11 @@ public sealed class RunFailure : Exception
     private static string Describe(string call, RunInfo run)
     {
         ArgumentNullException.ThrowIfNull(run);
+        if (run is { ErasedAt: { } at, Status: not RunInfo.Rejected })
+        {
+            return $"{ErasureTime.NoOutputs(run.RunId, at)} It ended as {run.Status}.";
+        }
+
         var where = run.FailedStep is { } step ? $" at step '{step}'" : "";
         var name = call is "" ? run.RunId.ToString() : $"'{call}' ({run.RunId})";
         return $"Run {name} is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}";

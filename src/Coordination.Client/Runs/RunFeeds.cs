@@ -121,6 +121,12 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
                     {
                         Cursor = cursor.Format(prefix),
                         Kind = cursor.IsEnd ? FeedEventKind.End : happened.Kind,
+                        ErasedAt = cursor.IsEnd
+                            ? await DuringOutagesAsync(
+                                () => ErasureTime.FindAsync(units, happened.RunId, cancellationToken),
+                                cancellationToken
+                            )
+                            : null,
                         Text = withText ? happened.Text : null,
                         Name = withText || happened.Kind != FeedEventKind.Gap ? happened.Name : null,
                     };
@@ -162,6 +168,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
                 At = time.GetUtcNow(),
                 Status = run.Status,
                 Reason = run.Reason,
+                ErasedAt = run.ErasedAt,
             },
             null when await queries.ParkedAsync([runId], cancellationToken) is [var letter, ..] => throw letter.Told(),
             _ => null,

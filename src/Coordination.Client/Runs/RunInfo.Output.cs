@@ -17,6 +17,11 @@ public sealed partial record RunInfo
     /// <remarks>Members that <typeparamref name="T"/> does not declare are ignored.</remarks>
     public T Output<T>(string stepId)
     {
+        if (ErasedAt is { } at)
+        {
+            throw new InvalidOperationException(ErasureTime.NoOutputs(RunId, at));
+        }
+
         if (!Outputs.TryGetValue(stepId, out var output))
         {
             throw new InvalidOperationException(

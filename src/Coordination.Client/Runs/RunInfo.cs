@@ -78,6 +78,10 @@ public sealed partial record RunInfo
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Guid? JoinedRunId { get; init; }
 
+    /// <summary>When the run's content was erased, or null. An erased run keeps its status and cost, and has no <see cref="Outputs"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ErasedAt { get; init; }
+
     /// <summary>When the run ended, by the database clock.</summary>
     internal DateTimeOffset? EndedAt { get; init; }
 

@@ -8,12 +8,15 @@ namespace Coordination.Client;
 /// <summary>Reads runs through the views <c>own_run</c> and <c>own_rejection</c>, which show a team only its own rows.</summary>
 internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
-    private const string RejectionColumns = "'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL";
+    private readonly string rejectionColumns =
+        "'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL, "
+        + ErasureTime.Of(units.Dialect, "j.run_id");
 
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
         + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
-        + ", ended_at, missing";
+        + ", ended_at, missing, "
+        + ErasureTime.Of(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)");
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
@@ -27,7 +30,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")} AND ended_at IS NOT NULL
-                UNION ALL SELECT {RejectionColumns} FROM {Rejected}
+                UNION ALL SELECT {rejectionColumns} FROM {Rejected}
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
             ),
@@ -41,7 +44,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             new Statement(
                 $"""
                 SELECT {columns} FROM {runs} r WHERE {sql.AnyOf("run_id", "@runs")}
-                UNION ALL SELECT {RejectionColumns} FROM {Rejected}
+                UNION ALL SELECT {rejectionColumns} FROM {Rejected}
                 """,
                 ("runs", runIds, ColumnKind.Uuid)
             ),
@@ -83,6 +86,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             DeadlineAt = sql.ReadTime(row, 5),
             JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
             EndedAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
+            ErasedAt = row.IsDBNull(14) ? null : sql.ReadTime(row, 14),
             Detail = Text(row, 8),
             Cost = RunCost.Parse(Text(row, 11)),
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
@@ -100,7 +104,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 
         var refused = await units.QueryAsync(
             new Statement(
-                $"SELECT reason, problems FROM {rejections} WHERE run_id = @run {(refusedAt is null ? "" : "AND at > @at ")}ORDER BY at DESC",
+                $"SELECT reason, problems, {ErasureTime.Of(sql, "@run")} FROM {rejections} "
+                    + $"WHERE run_id = @run {(refusedAt is null ? "" : "AND at > @at ")}ORDER BY at DESC",
                 id,
                 ("at", refusedAt, ColumnKind.Time)
             ),
@@ -109,6 +114,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
                 RunId = runId,
                 Status = "rejected",
                 Reason = Text(row, 0),
+                ErasedAt = row.IsDBNull(2) ? null : sql.ReadTime(row, 2),
                 Problems = Text(row, 1) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
             },
             cancellationToken
@@ -117,14 +123,14 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     }
 
     /// <summary>Returns what earlier submissions of this run left: the hash of the accepted plan and the time of the last rejection.</summary>
-    public async Task<(string? PlanHash, DateTimeOffset? RefusedAt)> EarlierAsync(
+    public async Task<(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)> EarlierAsync(
         Guid runId,
         CancellationToken cancellationToken,
         ICallerTransaction? within = null
     )
     {
         var found = await IfHostedAsync(() => within is null ? LoadAsync().WaitAsync(cancellationToken) : QueryAsync(within));
-        return (found?.PlanHash, found?.RefusedAt);
+        return (found?.PlanHash, found?.RefusedAt, found?.IsErased is true);
 
         // Concurrent submissions share one query. Separate queries would make the pool open a connection for each.
         async Task<Earlier?> LoadAsync()
@@ -139,17 +145,18 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             ];
     }
 
-    private sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt)
+    private sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)
     {
         public static KeyedRead<Earlier> Query(SqlDialect sql)
         {
             string Columns(string id) =>
                 $"{id}, (SELECT max(plan_hash) FROM {sql.Table("own_run")} WHERE run_id = {id}), "
-                + $"(SELECT max(at) FROM {sql.Table("own_rejection")} WHERE run_id = {id})";
+                + $"(SELECT max(at) FROM {sql.Table("own_rejection")} WHERE run_id = {id}), "
+                + $"(SELECT max({ErasureTime.Of(sql, "o.run_id")}) FROM {sql.Table("own_run")} o WHERE o.run_id = {id})";
             return new KeyedRead<Earlier>(
                 $"SELECT {Columns("k.id")} FROM {sql.Keys("@ids")} AS k",
                 $"SELECT {Columns("@id")}",
-                row => new Earlier(Text(row, 1), row.IsDBNull(2) ? null : sql.ReadTime(row, 2))
+                row => new Earlier(Text(row, 1), row.IsDBNull(2) ? null : sql.ReadTime(row, 2), !row.IsDBNull(3))
             );
         }
     }

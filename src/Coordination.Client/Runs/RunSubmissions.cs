@@ -29,9 +29,12 @@ internal sealed class RunSubmissions(
     {
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
-        if (options is { RunId: not null } or { IdempotencyKey: not null })
+        if (
+            options is { RunId: not null } or { IdempotencyKey: not null }
+            && !await MustSendAsync(submission.Message, options, within: null, cancellationToken)
+        )
         {
-            await FindEarlierAsync(submission.Message, options, within: null, cancellationToken);
+            return submission.Message.RunId;
         }
 
         await StoreAsync(submission, envelope, cancellationToken, alongside);
@@ -65,9 +68,12 @@ internal sealed class RunSubmissions(
         try
         {
             var transaction = await store.JoinAsync(connection, cancellationToken);
-            if (options is { RunId: not null } or { IdempotencyKey: not null })
+            if (
+                options is { RunId: not null } or { IdempotencyKey: not null }
+                && !await MustSendAsync(run, options, transaction, cancellationToken)
+            )
             {
-                await FindEarlierAsync(run, options, transaction, cancellationToken);
+                return run.RunId;
             }
 
             await transaction.WriteAsync(
@@ -151,7 +157,7 @@ internal sealed class RunSubmissions(
         );
         if (mayBeThere)
         {
-            var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken);
+            var (hash, refusedAt, _) = await queries.EarlierAsync(runId, cancellationToken);
             if (hash is not null && !keepsStoredPlan && hash != PlanHash.Of(submission.Message.Plan))
             {
                 throw new InvalidOperationException($"Run {runId} was submitted before with another plan.");
@@ -195,7 +201,7 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
-    private async Task FindEarlierAsync(
+    private async Task<bool> MustSendAsync(
         SubmitRun run,
         SubmitOptions options,
         ICallerTransaction? within,
@@ -203,7 +209,7 @@ internal sealed class RunSubmissions(
     )
     {
         var runId = run.RunId;
-        var (hash, refusedAt) = await queries.EarlierAsync(runId, cancellationToken, within);
+        var (hash, refusedAt, isErased) = await queries.EarlierAsync(runId, cancellationToken, within);
         if (hash is not null && hash != PlanHash.Of(run.Plan))
         {
             throw new InvalidOperationException(
@@ -217,6 +223,9 @@ internal sealed class RunSubmissions(
         {
             results.ForgetRefusal(runId, at);
         }
+
+        // Repeating an erased run starts nothing, so its content need not pass through the outbox.
+        return !isErased;
     }
 
     private async Task StoreAsync(

@@ -39,6 +39,8 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             throw new ArgumentException($"There is no run {runId}.", nameof(runId));
         }
 
+        RefuseIfErased(await ErasureTime.FindAsync(units, runId, cancellationToken));
+
         var submission = LightSubmission.Of(
             new SubmitRun
             {
@@ -51,6 +53,9 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
             }
         );
         await bodies.StoreAsync(again, submission.Bodies, isPayload: true, cancellationToken);
+        // With this lock, a simultaneous erasure has either committed, or will find the new run.
+        await work.QueryAsync($"SELECT 1 FROM coordination.run WHERE run_id = {runId} {Sql.ForShare}", _ => 1, cancellationToken);
+        RefuseIfErased(await ErasureTime.FindAsync(work, runId, cancellationToken));
         RunCommands.Send(
             work,
             submission.Message,
@@ -64,6 +69,14 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
         // A run can have more labels than fit into a submission.
         work.Execute(LabelTable.Inherit(again, runId));
         return again;
+
+        void RefuseIfErased(DateTimeOffset? erasedAt)
+        {
+            if (erasedAt is { } at)
+            {
+                throw new ArgumentException(ErasureTime.NoRerun(runId, at), nameof(runId));
+            }
+        }
     }
 
     /// <summary>Adds a request to run again from a step to a unit of work. The host decides which steps are reused.</summary>

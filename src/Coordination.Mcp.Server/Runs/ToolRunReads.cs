@@ -100,6 +100,7 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
         return run switch
         {
             null => null,
+            { ErasedAt: not null } => new RunOutcome(run.Status, null, new RunFailure(run).Message),
             { Status: "completed" } => new RunOutcome(
                 run.Status,
                 run.Outputs.Count == 1 ? run.Outputs.Values.Single() : ToolJson.Of(run.Outputs),

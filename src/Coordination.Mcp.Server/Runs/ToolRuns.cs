@@ -180,6 +180,7 @@ internal sealed class ToolRuns(
                 throw Undecided(call, "The database is not responding");
             }
         }
+        await RefuseErasedAsync(caller, run, cancellationToken);
         if (caller.Owns(run.Requester, run.Tenant) && run.Scope == call.Scope)
             return run;
         await audit.WriteAsync(
@@ -261,12 +262,24 @@ internal sealed class ToolRuns(
     }
 
     /// <summary>Another caller's run looks like one that does not exist.</summary>
-    private async Task<ToolRun> OwnAsync(Caller caller, string? id, CancellationToken cancellationToken) =>
-        Guid.TryParse(id, out var runId)
-        && await reads.FindAsync(runId, cancellationToken) is { } run
-        && caller.Owns(run.Requester, run.Tenant)
-            ? run
-            : throw Unknown();
+    private async Task<ToolRun> OwnAsync(Caller caller, string? id, CancellationToken cancellationToken)
+    {
+        if (!Guid.TryParse(id, out var runId) || await reads.FindAsync(runId, cancellationToken) is not { } run)
+            throw Unknown();
+        await RefuseErasedAsync(caller, run, cancellationToken);
+        return caller.Owns(run.Requester, run.Tenant) ? run : throw Unknown();
+    }
+
+    /// <summary>Erasure removes a run's requester, so any caller of its tenant who knows the id learns of the erasure, and nothing else.</summary>
+    private async Task RefuseErasedAsync(Caller caller, ToolRun run, CancellationToken cancellationToken)
+    {
+        if (
+            run.Requester == Erased.Text
+            && caller.Viewer.Tenants?.Contains(run.Tenant) != false
+            && await ErasureTime.FindAsync(units, run.Id, cancellationToken) is { } at
+        )
+            throw new ToolRefusal($"{ErasureTime.NoOutputs(run.Id, at)} It has ended. Do not repeat the call.");
+    }
 
     private async Task RequireAsync(Caller caller, MonitorRole role, AuditEntry entry, CancellationToken cancellationToken)
     {

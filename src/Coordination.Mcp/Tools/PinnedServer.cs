@@ -104,7 +104,7 @@ public sealed class PinnedServer : IAsyncDisposable, IDisposable
                     Certain: true,
                     Retryable: false,
                     ReasonCode.NonRetryable,
-                    $"The tool reported an error: {refusal.Text} {refusal.StructuredContent}".TrimEnd()
+                    $"{QuotedResult.Prefix}{refusal.Text} {refusal.StructuredContent}".TrimEnd()
                 )
             )
             : result;

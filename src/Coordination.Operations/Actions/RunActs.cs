@@ -6,15 +6,21 @@ namespace Coordination.Operations;
 /// <summary>The properties of a run that actions need.</summary>
 internal sealed record ActRun(Guid RunId, string Tenant, string Name, string Status)
 {
+    public DateTimeOffset? ErasedAt { get; init; }
+
     public bool IsOver => Status is "completed" or "partial" or "failed" or "cancelled" or "expired";
 
     /// <summary>Returns the run with this id, or the run that its submission joined.</summary>
     public static Task<ActRun?> FindAsync(Reads reads, Guid id, CancellationToken cancellationToken)
     {
         var run = JoinedRunSql.Of(reads.Dialect, id);
+        var erasedAt = Sql.Raw(ErasureTime.Of(reads.Dialect, "run_id"));
         return reads.FindAsync(
-            $"SELECT run_id, tenant, name, status FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",
-            row => new ActRun(row.Id("run_id"), row.Text("tenant"), row.Text("name"), row.Text("status")),
+            $"SELECT run_id, tenant, name, status, {erasedAt} AS erased_at FROM coordination.coord_v1_runs WHERE run_id = {run} AND joined_run_id IS NULL",
+            row => new ActRun(row.Id("run_id"), row.Text("tenant"), row.Text("name"), row.Text("status"))
+            {
+                ErasedAt = row.TimeOrNull("erased_at"),
+            },
             cancellationToken
         );
     }
@@ -87,6 +93,7 @@ internal sealed class UndoRunAct(Reads reads, RunClient runs) : OperationAct
             Known = run,
             Refusal = run.Status switch
             {
+                _ when run.ErasedAt is { } at => ErasureTime.NoUndo(id, at),
                 "failed" or "cancelled" or "expired" => null,
                 "completed" or "partial" => $"Run {id} is {run.Status}, so it cannot be compensated.",
                 _ => $"Run {id} is {run.Status}. To compensate it, cancel it.",

@@ -29,6 +29,8 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         if (await ActRun.FindAsync(reads, target.Run!.Value, cancellationToken) is not { } run)
             return ActRun.None(target.Run.Value);
         var id = run.RunId;
+        if (run.ErasedAt is { } erasedAt)
+            return new ActLook($"{run.Name} {id}", $"/runs/{id}", "") { RunId = id, Refusal = ErasureTime.NoRerun(id, erasedAt) };
         if (request.Parameters.FromStep is { } step)
         {
             return await fromStep.LookAsync(run, request.Parameters, viewer, cancellationToken) with

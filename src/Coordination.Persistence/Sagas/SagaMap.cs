@@ -14,6 +14,7 @@ internal sealed class SagaMap<TSaga>
     private readonly Column[] changing;
     private readonly Func<TSaga> create;
     private readonly string select;
+    private readonly string load;
     private readonly string insert;
     private readonly string update;
     private readonly string delete;
@@ -51,7 +52,19 @@ internal sealed class SagaMap<TSaga>
         deleteMany = $"DELETE FROM {table} AS t USING {{rows}} WHERE t.{Key} = r.\"id\" AND t.{version.Name} = r.\"expected_version\"";
         var values = columns.Select(c => stored.ReadForChange is { } own && own.Property == c.Property ? own.Sql : c.Name);
         var read = $"SELECT {string.Join(", ", values)} FROM {table} WHERE {Key}";
-        Row = new KeyedRead<TSaga>($"{read} IN {dialect.Keys("@ids")}", $"{read} = @id {dialect.ForUpdate}".TrimEnd(), Read)
+        load = $"{read} = @id {dialect.ForUpdate}".TrimEnd();
+        var (many, locked) = ($"{read} IN {dialect.Keys("@ids")}", load);
+        if (stored.Tombstones is { } tombstones)
+        {
+            var retired =
+                $"UNION ALL SELECT t.id{string.Concat(columns.Skip(1).Select(_ => ", NULL"))} FROM {dialect.Table(tombstones)} t "
+                + $"WHERE (SELECT 1 FROM {table} WHERE {Key} = t.id) IS NULL AND t.id";
+            (many, locked) = ($"{many} {retired} IN {dialect.Keys("@ids")}", $"SELECT * FROM ({locked}) AS saga {retired} = @id");
+            Tombstone = create();
+        }
+
+        var versionAt = Array.IndexOf(columns, version);
+        Row = new KeyedRead<TSaga>(many, locked, row => Tombstone is not null && row.IsDBNull(versionAt) ? Tombstone : Read(row))
         {
             Copy = Copy,
         };
@@ -60,10 +73,13 @@ internal sealed class SagaMap<TSaga>
     /// <summary>How a row is read in order to change it.</summary>
     public KeyedRead<TSaga> Row { get; }
 
+    /// <summary>The instance that <see cref="Row"/> returns for a retired id without a row.</summary>
+    public TSaga? Tombstone { get; }
+
     private string Key => columns.Single(c => c.Property == "CorrelationId").Name;
 
     /// <summary>Reads the row and locks it until the transaction ends.</summary>
-    public Statement Load(Guid id) => new(Row.Locked, ("id", id, ColumnKind.Uuid));
+    public Statement Load(Guid id) => new(load, ("id", id, ColumnKind.Uuid));
 
     /// <summary>Reads the row without locking it.</summary>
     public Statement Peek(Guid id) => new(select, ("id", id, ColumnKind.Uuid));

@@ -25,7 +25,14 @@ internal sealed class SagaRepositoryFactory<TSaga>(
                 var read = new Dictionary<Guid, TSaga>(1);
                 if (await work.LoadAsync(model.Map.Row, id, context.CancellationToken).ConfigureAwait(false) is { } saga)
                 {
-                    read[id] = saga;
+                    if (ReferenceEquals(saga, model.Map.Tombstone))
+                    {
+                        context.GetOrAddPayload(() => new SagaTombstone());
+                    }
+                    else
+                    {
+                        read[id] = saga;
+                    }
                 }
 
                 Failpoint.Hit(Failpoints.SagaLocked);

@@ -12,6 +12,9 @@ internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> C
     /// <summary>A write-once property that a message's handler does not always need, and the SQL that reads it instead of its column.</summary>
     public (string Property, string Sql)? ReadForChange { get; init; }
 
+    /// <summary>A table whose column <c>id</c> lists retired ids. The statement that loads a saga also reports a <see cref="SagaTombstone"/> from it.</summary>
+    public string? Tombstones { get; init; }
+
     /// <summary>Derives the table from an EF Core model.</summary>
     public static SagaTable<TSaga> Of(IModel model)
     {
@@ -65,3 +68,6 @@ internal sealed record SagaColumn(PropertyInfo Property, string Name, bool IsWri
 
     public bool IsJson { get; init; }
 }
+
+/// <summary>A payload of the consume context: the saga has no row, and its id must not be used again.</summary>
+internal sealed class SagaTombstone;

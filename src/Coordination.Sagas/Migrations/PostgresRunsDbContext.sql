@@ -1019,3 +1019,8 @@ END $$;
 
 INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
 VALUES ('20261231130100_ErasableHistory', '10.0.15');
+
+CREATE INDEX ix_shared_record_run_id ON coordination.shared_record (run_id) WHERE run_id IS NOT NULL;
+
+INSERT INTO coordination.__migrations_runs ("MigrationId", "ProductVersion")
+VALUES ('20261231131200_RecordsByRun', '10.0.15');

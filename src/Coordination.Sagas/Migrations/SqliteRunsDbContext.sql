@@ -474,3 +474,8 @@ BEGIN SELECT RAISE(ABORT, 'run_history is append-only: UPDATE is refused'); END;
 
 INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
 VALUES ('20261231130100_ErasableHistory', '10.0.15');
+
+CREATE INDEX ix_shared_record_run_id ON shared_record (run_id) WHERE run_id IS NOT NULL;
+
+INSERT INTO "__migrations_runs" ("MigrationId", "ProductVersion")
+VALUES ('20261231131200_RecordsByRun', '10.0.15');

@@ -18,7 +18,9 @@ internal sealed partial class MessageIntake(RunMail mail, EndsHere ends, ILogger
     {
         var (work, cause, team, token) = delivery;
         var message = new NewMessage(sent.RunId, sent.Id, sent.Name, PayloadOf(sent)) { SentBy = team?.Login, Tenant = cause.Tenant };
-        var result = await MessageStore.Of(work.Dialect).SendAsync(work, message, early: true, token);
+        var result = delivery.IsForErasedId
+            ? new SendResult(SendOutcome.RunEnded) { Status = Erased.Text }
+            : await MessageStore.Of(work.Dialect).SendAsync(work, message, early: true, token);
         var redeliveries = Envelope.DefaultHops - cause.HopsLeft;
         switch (result.Outcome)
         {

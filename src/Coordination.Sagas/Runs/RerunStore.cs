@@ -27,6 +27,12 @@ internal sealed class RerunStore(SqlDialect sql)
             row => team is null || Watchers.Has(row.IsDBNull(0) ? null : row.GetString(0), team),
             token
         );
+        if (visible is [true] && await ErasureTime.FindAsync(work, request.SourceRunId, token) is { } erasedAt)
+            return (
+                null,
+                null,
+                [ErasedRuns.Conflict(request.SourceRunId, erasedAt) with { Code = ReasonCode.AdmissionDenied, Path = "sourceRunId" }]
+            );
         var source = visible is [true] ? await new InTransaction(sql, work, tables).FindAsync(request.SourceRunId, token) : null;
         var (rerun, problem) = RerunRules.Plan(source, request, team);
         if (rerun is null)

@@ -48,6 +48,8 @@ internal sealed class RunAdmission(
         var (work, cause, team, token) = delivery;
         var known = await store.KnownAgentsAsync(work, submission.Plan, token);
         var parent = await ParentAsync(submission, delivery);
+        if (await ErasedRuns.RefuseAsync(submission, parent, delivery) is { } erased)
+            return new SubmissionVerdict.Reject([erased]);
         var problems = Problems(submission, cause, known);
         var isPlanInvalid = problems.Count > 0;
         if (!isPlanInvalid)

@@ -23,5 +23,11 @@ internal readonly record struct RunDelivery(IUnitOfWork Work, Envelope Cause, Te
                 : throw new InvalidOperationException("A run needs the envelope of its message: its endpoint is missing the guard filter."),
             context.TryGetPayload<Team>(out var team) ? team : null,
             context.CancellationToken
-        );
+        )
+        {
+            IsForErasedId = context.HasPayloadType(typeof(SagaTombstone)),
+        };
+
+    /// <summary>Whether the message names an erased id that has no run: retention has deleted it, or the submission joined another run.</summary>
+    public bool IsForErasedId { get; private init; }
 }

@@ -76,7 +76,7 @@ public sealed class RunDriver
                 mail.Joined(work, cause, submission.RunId, running);
                 if (team is null && ScheduleRuns.ScheduleOf(submission) is { } schedule)
                     work.Execute(new ScheduleTable(work.Dialect).Joined(schedule));
-                logger.RunJoined(submission.RunId, running, submission.BusinessScope!);
+                logger.RunJoined(submission.RunId, running);
                 break;
             case SubmissionVerdict.Defer(var delay):
                 mail.Later(work, cause, team, submission, delay);
@@ -150,6 +150,8 @@ public sealed class RunDriver
         // The sender must not learn that another tenant's run exists.
         if (cause.Tenant != saga.Tenant)
             throw UnknownRun(message);
+        if (await HandleErasedAsync(message, saga, delivery))
+            return;
         var before = await store.Steps.LoadAsync(saga, delivery);
         if (team is not null && Watchers.Refusal(team, before, saga.WatchedBy, message) is { } refusal)
             throw new MessageRefusedException(ReasonCode.SenderMismatch, refusal);
@@ -182,6 +184,33 @@ public sealed class RunDriver
             mail.NotifyParent(work, saga, cause, parent.RunId);
         if (decision.PausedFor is { } pause && RunWriter.ParentOf(saga) is { Call: not null } caller)
             mail.NotifyParent(work, saga, cause, ReplayPause.Notice(caller, pause));
+    }
+
+    /// <summary>Returns false unless the run was erased. The rules never see a message to an erased run, so none of its content is stored.</summary>
+    private async ValueTask<bool> HandleErasedAsync(IRunMessage message, RunSaga? saga, RunDelivery delivery)
+    {
+        var (work, cause, team, _) = delivery;
+        var runId = message.RunId;
+        if (await ErasedRuns.TimeAsync(runId, saga, delivery) is not { } at)
+            return false;
+        switch (message)
+        {
+            case SubmitRun same
+                when saga is not null && PlanHash.Of(same.Plan) == saga.PlanHash && (team is null || Watchers.Has(saga.WatchedBy, team)):
+                mail.Joined(work, cause, runId, runId);
+                break;
+            case SubmitRun:
+                await RejectAsync(runId, parent: null, [ErasedRuns.Conflict(runId, at)], delivery, span: null);
+                break;
+            case UndoRun:
+                throw new MessageRefusedException(ReasonCode.AdmissionDenied, ErasureTime.NoUndo(runId, at));
+            default:
+                var type = message.GetType().Name;
+                metrics.Stale(type, ReasonCode.StaleGeneration);
+                logger.MessageWithoutEffect(type, runId, ReasonCode.StaleGeneration, "the run was erased");
+                break;
+        }
+        return true;
     }
 
     private static void TraceEnd(Activity span, RunState run)
@@ -251,6 +280,8 @@ public sealed class RunDriver
     internal async Task HandleMissingAsync(IRunMessage message, RunDelivery delivery)
     {
         var (work, cause, team, _) = delivery;
+        if (await HandleErasedAsync(message, saga: null, delivery))
+            return;
         var times = Envelope.DefaultHops - cause.HopsLeft;
         if (await RunJoins.ReaddressAsync(message, delivery) is { } readdressed)
             mail.Forward(work, cause, team, readdressed);

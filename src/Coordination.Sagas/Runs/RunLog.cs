@@ -17,12 +17,8 @@ internal static partial class RunLog
     [LoggerMessage(4103, LogLevel.Warning, "Run {RunId} was refused, {Reason}: {Problems} problem(s), the first: {First}")]
     public static partial void RunRefused(this ILogger logger, Guid runId, string reason, int problems, string first);
 
-    [LoggerMessage(
-        4104,
-        LogLevel.Information,
-        "Submission {RunId} joined run {Joined}, which has the same requester and business scope {Scope}"
-    )]
-    public static partial void RunJoined(this ILogger logger, Guid runId, Guid joined, string scope);
+    [LoggerMessage(4104, LogLevel.Information, "Submission {RunId} joined run {Joined}, which has the same requester and business scope")]
+    public static partial void RunJoined(this ILogger logger, Guid runId, Guid joined);
 
     [LoggerMessage(
         4140,

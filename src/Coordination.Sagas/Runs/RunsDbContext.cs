@@ -40,6 +40,7 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
         SagaTable<RunSaga>.Plain("run", "run_id", NeverChanged) with
         {
             ReadForChange = (nameof(RunSaga.Plan), StepRows.PlanUnlessSplit),
+            Tombstones = "erasure",
         };
 
     protected override void DefineModel(ModelBuilder model)

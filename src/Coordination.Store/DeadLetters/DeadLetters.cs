@@ -16,6 +16,15 @@ internal sealed partial class DeadLetters(IUnitOfWorkFactory units) : IDeadLette
     {
         await CallerContext.Leave();
         await using var work = units.Create(alone: true);
+        if (await ErasedSubject.FindAsync(work, message.Message.Body, cancellationToken) is { } erased)
+        {
+            // A trigger removes the content of a letter whose group is erased.
+            message = message with
+            {
+                Message = message.Message with { GroupId = erased },
+            };
+        }
+
         var past = await PastAsync(work, message, cancellationToken);
         var failures = past.Failures.Then([.. message.Failures.Select(fresh => Dated(fresh, past.Now))]);
         work.Execute(Insert(message, failures, past.Letter));

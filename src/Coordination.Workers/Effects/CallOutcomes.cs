@@ -19,7 +19,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         call.Permit?.Succeeded(call.Outcome!, took);
         if (call.Number > 1)
         {
-            settings.Logger.EffectDegraded(intent.Tool.Id, intent.ScopeText, call.Number);
+            settings.Logger.EffectDegraded(intent.Tool.Id, settings.LoggedScopeOf(intent), call.Number);
         }
 
         settings.Metrics.EffectEnded(intent.Tool.Id, status, call.Number);
@@ -165,7 +165,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
             settings.Logger.EffectRetried(
                 error,
                 intent.Tool.Id,
-                intent.ScopeText,
+                settings.LoggedScopeOf(intent),
                 call.Number,
                 verdict.Code,
                 verdict.Detail,
@@ -174,7 +174,8 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         }
         else
         {
-            settings.Logger.EffectFailed(error, intent.Tool.Id, intent.ScopeText, call.Number, verdict.Code, verdict.Detail);
+            var (cause, detail) = settings.LogEffectValues ? (error, verdict.Detail) : QuotedResult.Omit(error, verdict.Detail);
+            settings.Logger.EffectFailed(cause, intent.Tool.Id, settings.LoggedScopeOf(intent), call.Number, verdict.Code, detail);
         }
     }
 

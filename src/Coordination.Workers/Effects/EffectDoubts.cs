@@ -83,7 +83,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
             );
         }
 
-        settings.Logger.EffectInDoubt(intent.Tool.Id, intent.ScopeText, known.QuestionId);
+        settings.Logger.EffectInDoubt(intent.Tool.Id, settings.LoggedScopeOf(intent), known.QuestionId);
         throw suspension.Raise(
             new InputRequiredException(known.QuestionId, Question(intent, known, problem), EffectAnswer.SchemaOf<T>(), openFor: null)
             {
@@ -141,10 +141,14 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
             : wrong!.Message;
     }
 
-    private static string Question(EffectIntent intent, EffectState known, string? problem)
+    private string Question(EffectIntent intent, EffectState known, string? problem)
     {
         var before = problem is null ? "" : $"The last answer could not be used: {problem.TrimEnd('.')}. ";
-        var which = intent.ScopeText.Length == 0 ? "" : $" ({intent.ScopeText})";
+        // A compensation cannot ask, so its question becomes a failure text, which is logged.
+        var which =
+            intent.ScopeText.Length == 0 || settings is { Command: not ExecuteCommand, LogEffectValues: false }
+                ? ""
+                : $" ({intent.ScopeText})";
         var why = known.Detail is null ? "" : $" ({known.Detail.TrimEnd('.')})";
         var called = known.DoubtfulAt ?? known.CalledAt;
         // A later call may have been refused for certain, but its response says nothing about the earlier call.

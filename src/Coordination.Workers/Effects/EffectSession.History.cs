@@ -184,6 +184,7 @@ internal sealed partial class EffectSession : IStepCommands
                     || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },
                 IsOffline = settings.Offline is not null,
                 IsStrict = settings.StrictReplay && legacy is null,
+                LogEffectValues = settings.LogEffectValues,
                 ArgumentsOf = request => request.Kind == RequestKind.Effect ? Find(request.Key!)?.Args : null,
                 IsUndeclared = Failures.IsOpen,
                 HasMessage = request => receives.GetValueOrDefault(request.Number)?.Message is not null,

@@ -235,7 +235,7 @@ internal sealed partial class EffectSession
                 case EffectMove.Replay:
                     if (found)
                     {
-                        settings.Logger.EffectReplayed(intent.Tool.Id, intent.ScopeText);
+                        settings.Logger.EffectReplayed(intent.Tool.Id, settings.LoggedScopeOf(intent));
                         CallSpan.Replayed(intent, settings);
                     }
 

@@ -57,6 +57,8 @@ internal sealed record SessionSettings
     /// <inheritdoc cref="AgentOptions.TraceContent"/>
     public bool TraceContent { get; init; }
 
+    public bool LogEffectValues { get; init; }
+
     /// <summary>Tokens the run may spend; null without a limit.</summary>
     public long? TokenBudget { get; init; }
     public required IReadOnlyDictionary<string, JsonElement> Answers { get; init; }
@@ -81,6 +83,9 @@ internal sealed record SessionSettings
     public required TimeProvider Time { get; init; }
     public required Func<double> Jitter { get; init; }
     public required ILogger Logger { get; init; }
+
+    /// <summary>Identifies an effect in a text that may reach a log.</summary>
+    public string LoggedScopeOf(EffectIntent intent) => LogEffectValues ? intent.ScopeText : $"key {intent.Key}";
 }
 
 /// <summary>Adds details from a call's result to its outcome, such as tokens, model and cost.</summary>

@@ -43,15 +43,16 @@ internal static class AttemptFailures
             return StepReply.Abstained(agent, vote, verdict, incident);
         }
 
+        var (error, detail) = QuotedResult.Omit(exception, verdict.Detail);
         logger.StepFailed(
-            exception,
+            error,
             agent.Type,
             command.StepId,
             command.RunId,
             command.Attempt,
             verdict.Class,
             verdict.Reason,
-            verdict.Detail,
+            detail,
             incident
         );
         return StepReply.Failed(command, verdict, incident);

@@ -77,6 +77,7 @@ internal sealed class EffectSessions(
                 TokenBudget = claim.Envelope.Budget?.Tokens,
                 Answers = (claim.Command as ExecuteCommand)?.Answers ?? ExecuteCommand.NoAnswers,
                 TraceContent = attempt.Agent.Options.TraceContent,
+                LogEffectValues = options.LogEffectValues,
                 Gates = [budget],
                 Spending = budget,
                 Backends = new BackendAccess(backends, backendMetrics, claim.Id, attempt.Agent.Slots),

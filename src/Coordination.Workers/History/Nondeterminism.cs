@@ -23,7 +23,14 @@ internal sealed record Nondeterminism(string Subject, string Description, params
     private static readonly (TimeSpan First, TimeSpan Longest) RetryInterval = (TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10));
 
     /// <summary>The difference without any arguments, for the log and the run's mark.</summary>
-    public string Summary { get; private init; } = Description;
+    public string Summary
+    {
+        get => field ?? Redacted;
+        private init;
+    }
+
+    /// <summary>The description without the arguments of effects.</summary>
+    private string Redacted { get; init; } = Description;
 
     private string Heading { get; init; } = "The step's replay differs from its history.";
 
@@ -42,7 +49,21 @@ internal sealed record Nondeterminism(string Subject, string Description, params
     /// <param name="actual">What the replay requests instead, if anything.</param>
     /// <param name="ending">What the agent did, if it requests nothing.</param>
     /// <param name="required">The recorded requests without which the step must not go on.</param>
-    public static Nondeterminism Of(Request expected, Request? actual, string ending, IReadOnlyList<Request> required)
+    public static Nondeterminism Of(Request expected, Request? actual, string ending, IReadOnlyList<Request> required) =>
+        Mismatch(expected, actual, ending, required) with
+        {
+            Redacted = Mismatch(Redact(expected), actual is null ? null : Redact(actual), ending, [.. required.Select(Redact)]).Description,
+        };
+
+    private static Request Redact(Request request) => request with { Arguments = null };
+
+    private static Nondeterminism Described(
+        string subject,
+        Func<Func<Request, string>, string> text,
+        params (string Answer, string Consequence)[] waysOut
+    ) => new(subject, text(Describe), waysOut) { Redacted = text(request => Describe(Redact(request))) };
+
+    private static Nondeterminism Mismatch(Request expected, Request? actual, string ending, IReadOnlyList<Request> required)
     {
         var now =
             actual is null ? ending
@@ -66,36 +87,39 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             ]
         )
         {
-            Summary = $"The replay left out request {expected.Number}, {Describe(expected with { Arguments = null })}.",
+            Summary = $"The replay left out request {expected.Number}, {Describe(Redact(expected))}.",
         };
     }
 
     public static Nondeterminism AfterCheckpoint(string checkpoint, Request skipped) =>
-        new(
+        Described(
             CheckpointSubject,
-            $"After reading the checkpoint '{checkpoint}', the agent requests {Describe(skipped)}, which may repeat request {skipped.Number} or begin a new turn. "
+            name =>
+                $"After reading the checkpoint '{checkpoint}', the agent requests {name(skipped)}, which may repeat request {skipped.Number} or begin a new turn. "
                 + "Call Kept directly before the code that it skips, and KeepAsync at the end of that code.",
             (Continue, "every request after a checkpoint counts as new")
         );
 
     public static Nondeterminism UndeclaredFallback(Request failed, Request act) =>
-        new(
+        Described(
             $"fallback-{failed.Number}",
-            $"The agent caught the failure of {Describe(failed)}, went on to {Describe(act)}, and returned without calling Missing. A retry could make both.",
+            name =>
+                $"The agent caught the failure of {name(failed)}, went on to {name(act)}, and returned without calling Missing. A retry could make both.",
             (Continue, "the failed call is retried, and the later acts stand")
-        )
+        ) with
         {
             Heading = "The step cannot be retried safely.",
             Remedy = "code that calls Missing",
         };
 
     public static Nondeterminism Unreadable(Request request, string problem) =>
-        new($"result-{request.Number}", $"The recorded result of {Describe(request)} cannot be used: {problem}");
+        Described($"result-{request.Number}", name => $"The recorded result of {name(request)} cannot be used: {problem}");
 
     /// <summary>Returns what ends the execution. A compensation cannot ask a person, so it only retries, and a vote abstains.</summary>
     public Exception ToSignal(SchedulerSettings settings)
     {
-        var text = $"{Heading} {Description}";
+        // Failures and waits are logged. Only the question, which is not, always shows the arguments.
+        var text = $"{Heading} {(settings.LogEffectValues || settings.IsOffline ? Description : Redacted)}";
         if (settings.Command is VoteCommand || IsAnswered(settings.Answers, Fail, Subject))
         {
             return new PermanentFailure(text, ReasonCode.IdempotencyConflict);
@@ -118,7 +142,8 @@ internal sealed record Nondeterminism(string Subject, string Description, params
             .First(one => !settings.Answers.ContainsKey(one));
         return new InputRequiredException(
             id,
-            $"{text}\nThe step is held, and has not acted on the difference. It continues by itself once a worker with {Remedy} replays it. Or answer:"
+            $"{Heading} {Description}\nThe step is held, and has not acted on the difference. "
+                + $"It continues by itself once a worker with {Remedy} replays it. Or answer:"
                 + string.Concat(ways.Select(way => $"\n\"{way.Answer}\": {way.Consequence}.")),
             new JsonObject { ["type"] = "string", ["enum"] = new JsonArray([.. ways.Select(way => JsonValue.Create(way.Answer))]) },
             openFor: null

@@ -21,6 +21,8 @@ internal sealed record SchedulerSettings
     /// <inheritdoc cref="AgentOptions.StrictReplay"/>
     public required bool IsStrict { get; init; }
 
+    public bool LogEffectValues { get; init; }
+
     /// <summary>Logs a difference with which the step goes on, and marks the run.</summary>
     public required Action<string> ReportDivergence { get; init; }
 

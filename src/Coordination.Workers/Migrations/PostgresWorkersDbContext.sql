@@ -296,3 +296,8 @@ END $$;
 
 INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
 VALUES ('20261231130200_ErasableJournals', '10.0.15');
+
+CREATE TRIGGER step_claim_stays_erased BEFORE INSERT ON coordination.step_claim FOR EACH ROW EXECUTE FUNCTION coordination.erasure_guard();
+
+INSERT INTO coordination.__migrations_workers ("MigrationId", "ProductVersion")
+VALUES ('20261231131100_ErasedClaims', '10.0.15');

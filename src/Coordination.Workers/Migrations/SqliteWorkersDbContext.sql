@@ -261,3 +261,9 @@ BEGIN SELECT RAISE(ABORT, 'effect_journal is append-only: UPDATE is refused'); E
 
 INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
 VALUES ('20261231130200_ErasableJournals', '10.0.15');
+
+CREATE TRIGGER step_claim_stays_erased BEFORE INSERT ON step_claim WHEN EXISTS (SELECT 1 FROM erasure WHERE id = NEW.run_id AND sealed)
+BEGIN SELECT RAISE(IGNORE); END;
+
+INSERT INTO "__migrations_workers" ("MigrationId", "ProductVersion")
+VALUES ('20261231131100_ErasedClaims', '10.0.15');

@@ -180,7 +180,7 @@ internal static partial class WorkerLog
     [LoggerMessage(3024, LogLevel.Warning, "Effect {Tool} ({Scope}) did not succeed after {Calls} calls: {Code}: {Detail}")]
     public static partial void EffectFailed(
         this ILogger logger,
-        Exception exception,
+        Exception? exception,
         string tool,
         LoggedScope scope,
         int calls,

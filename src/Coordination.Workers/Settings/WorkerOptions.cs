@@ -34,6 +34,9 @@ public sealed class WorkerOptions
     /// </summary>
     public bool LearnRateLimits { get; set; } = true;
 
+    /// <summary>Whether logs and failure texts show the scope and arguments of effects. Off by default, because erasure cannot reach logs.</summary>
+    public bool LogEffectValues { get; set; }
+
     /// <summary>
     /// How many workers may be lost while executing the same attempt before it fails instead of being taken over again. This keeps an attempt that
     /// crashes its process from crashing every worker. 1 to 1,000.
