@@ -92,9 +92,6 @@ public sealed record OperationSelect
 
     [JsonIgnore]
     public bool IsOfLetters => Query is null && Budget is null;
-
-    /// <summary>Takes the place of <see cref="Query"/> for values that the query language cannot quote.</summary>
-    internal IReadOnlyList<QueryClause>? Clauses { get; init; }
 }
 
 /// <summary>How it is done. What a kind does not use must be absent.</summary>

@@ -3,8 +3,9 @@ using System.Reflection;
 namespace Coordination.Operations;
 
 /// <summary>
-/// Permanently erases the content of runs, ballots and shared records, and writes the audit log. It needs an operator's database login: under a team's login every
-/// method throws <see cref="InvalidOperationException"/>. Check <see cref="ErasureResult.IsComplete"/>. Repeating a call is safe, and erases what is left.
+/// Permanently erases the content of runs, ballots and shared records, and writes the audit log. It needs an operator's database login.
+/// Under a team's login every method throws <see cref="InvalidOperationException"/>. Check <see cref="ErasureResult.IsComplete"/>.
+/// Repeating a call is safe, and erases what is left.
 /// </summary>
 public sealed class ErasureClient
 {

@@ -47,9 +47,7 @@ internal sealed class ErasureDesk(
     {
         if (SubmitRules.LabelFault(key, value) is { } fault)
             throw Invalid($"The label {fault}.");
-        var text = $"label:{key}={value}";
-        var select = new OperationSelect { Query = text, Clauses = [new(0, text.Length, text, "label", ":", [$"{key}={value}"], false)] };
-        return PlanAsync(RequestOf(options) with { Select = select }, options, cancellationToken);
+        return PlanQueryAsync($"label:\"{key}={value}\"", options, cancellationToken);
     }
 
     public async Task<ErasurePlan> PlanRecordAsync(string name, ErasureOptions options, CancellationToken cancellationToken)

@@ -93,7 +93,8 @@ internal sealed record ErasureList
         {
             var page = await units.QueryAsync(
                 $"""
-                SELECT tenant, name, (SELECT f.written_at FROM coordination.shared_record f WHERE f.tenant = r.tenant AND f.name = r.name AND f.version = 1) AS created_at
+                SELECT tenant, name,
+                  (SELECT f.written_at FROM coordination.shared_record f WHERE f.tenant = r.tenant AND f.name = r.name AND f.version = 1) AS created_at
                 FROM coordination.shared_record r WHERE replaced_at IS NULL AND (tenant, name) > ({last.Tenant}, {last.Name}) ORDER BY tenant, name LIMIT 5000
                 """,
                 row => (Record: RecordName.Read(row), CreatedAt: row.TimeOrNull("created_at") ?? DateTimeOffset.MinValue),

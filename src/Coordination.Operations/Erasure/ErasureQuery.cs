@@ -13,9 +13,9 @@ internal sealed class ErasureQuery
         if (select is not { Group: null, Reason: null, Type: null, Run: null })
             throw Invalid("An erasure selects by query only.");
         var parsed = QueryText.Parse(select.Query);
-        if (select.Clauses is null && parsed.Problems is [var problem, ..])
+        if (parsed.Problems is [var problem, ..])
             throw Invalid(problem.Message);
-        clauses = select.Clauses ?? parsed.Clauses;
+        clauses = parsed.Clauses;
         if (
             clauses.FirstOrDefault(clause => clause.Negated || clause.Field is not ("label" or "scope" or "requester" or "tenant")) is
             { } other

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds erasure to a program that has called <c>AddCoordination</c>.</summary>
+/// <summary>Adds erasure to a program that has called <c>AddCoordination</c> or <c>AddCoordinationClient</c>.</summary>
 public static class ErasureRegistration
 {
     /// <summary>Adds <see cref="ErasureClient"/>, and the tables of the audit log to the program's schema.</summary>

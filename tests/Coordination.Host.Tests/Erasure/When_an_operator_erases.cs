@@ -88,6 +88,27 @@ public abstract class When_an_operator_erases(ErasingProgram program)
     }
 
     [Fact]
+    public async Task A_requester_without_runs_is_erased_from_the_daily_spend_of_the_selected_tenant()
+    {
+        await Units.ExecuteAsync(
+            $"""
+            INSERT INTO coordination.spend_day (day, tenant, team, agent_type, owner, requester, model, usd, tokens, calls, unknown_calls, estimated_calls)
+            VALUES ({DateTimeOffset.UtcNow}, 'a', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0), ({DateTimeOffset.UtcNow}, 'b', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0)
+            """,
+            Cancel
+        );
+
+        await TypeAsync($"runs erase --query requester:{customer} --tenant a --yes");
+
+        var left = await Units.QueryAsync(
+            $"SELECT requester FROM coordination.spend_day WHERE agent_type = 'old' ORDER BY tenant",
+            row => row.Text("requester"),
+            Cancel
+        );
+        left.ShouldBe([Erased.Text, customer]);
+    }
+
+    [Fact]
     public async Task A_monitor_finishes_the_erasure_of_a_command_that_died()
     {
         Guid[] runs = [await App.RunAsync(customer), await App.RunAsync(customer)];
@@ -232,10 +253,7 @@ public abstract class When_an_operator_erases(ErasingProgram program)
         public async Task A_team_is_told_that_it_cannot_erase()
         {
             var login = new NpgsqlConnectionStringBuilder(App.Database) { Username = "team-shop" };
-            var services = new ServiceCollection().AddLogging();
-            var broker = await (await TestServers.Rabbit(Cancel)).NewVirtualHostAsync(Cancel);
-            services.AddCoordination(parts => parts.UseRabbitMq(broker.ToString()).UsePostgres(login.ConnectionString));
-            await using var provider = services.AddErasureClient().BuildServiceProvider();
+            await using var provider = ProgramOf(login.ConnectionString);
 
             var refusal = await Should.ThrowAsync<InvalidOperationException>(() =>
                 provider.GetRequiredService<ErasureClient>().EraseRunAsync(Guid.NewGuid(), null, Cancel)
@@ -243,5 +261,26 @@ public abstract class When_an_operator_erases(ErasingProgram program)
 
             refusal.Message.ShouldContain("a team cannot erase");
         }
+
+        [Fact]
+        public async Task A_program_without_a_broker_erases_a_label_with_a_space_and_a_comma()
+        {
+            var name = $"Zoë {customer}, Ltd";
+            var plan = Plan.Named("job").Step("one", "clerk", new ErasingProgram.Job("rest", name));
+            var run = await App.Get<RunClient>().SubmitAsync(plan, new() { Labels = [new("customer", name)] }, Cancel);
+            await App.Get<RunClient>().WaitAsync(run, ErasingProgram.Patience, Cancel);
+            await using var provider = ProgramOf(App.Database);
+
+            await provider.GetRequiredService<ErasureClient>().EraseLabelAsync("customer", name, null, Cancel);
+
+            (await ErasedAsync([run])).ShouldBe([run]);
+        }
+
+        private static ServiceProvider ProgramOf(string database) =>
+            new ServiceCollection()
+                .AddLogging()
+                .AddCoordinationClient(database)
+                .AddErasureClient()
+                .BuildServiceProvider(new ServiceProviderOptions { ValidateOnBuild = true });
     }
 }
