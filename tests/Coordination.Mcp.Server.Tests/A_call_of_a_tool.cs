@@ -65,6 +65,24 @@ public sealed class A_call_of_a_tool(EmbeddedServer server)
     }
 
     [Fact]
+    public async Task Says_that_its_run_was_erased_but_not_to_another_tenant()
+    {
+        var (client, arguments) = (server.As("forgotten"), new { name = "Ida", requestKey = "once" });
+        var runId = Guid.Parse($"{(await client.RunAsync("greet", arguments))["structuredContent"]!["runId"]}");
+
+        await Eventually.Until(
+            async () => (await server.Eraser.EraseAsync(runId, Token)).Refusal is null,
+            RawClient.Deadline,
+            "the erasure",
+            Token
+        );
+
+        $"{await client.CallAsync("greet", arguments)}".ShouldContain("was erased");
+        $"{await client.GetAsync($"{runId}")}".ShouldContain("was erased");
+        $"{await server.As("forgotten", tenants: "other").GetAsync($"{runId}")}".ShouldContain("no such run");
+    }
+
+    [Fact]
     public async Task Is_one_run_for_one_request_key_and_is_refused_with_other_arguments()
     {
         var client = server.As("keyed");

@@ -21,6 +21,8 @@ public sealed class EmbeddedServer : IAsyncLifetime
     internal static string Tools { get; } = Path.Combine(AppContext.BaseDirectory, "tools.json");
     internal Issuer Issuer { get; } = new();
     internal string Url { get; } = $"http://127.0.0.1:{FreePort.Next()}/mcp";
+    internal Sagas.Erasure.Eraser Eraser => ActivatorUtilities.CreateInstance<Sagas.Erasure.Eraser>(running.Services);
+
     internal RunClient Runs => running.Services.GetRequiredService<RunClient>();
     internal string Database => Path.Combine(folder, "runs.db");
 

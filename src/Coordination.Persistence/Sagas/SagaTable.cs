@@ -12,7 +12,7 @@ internal sealed record SagaTable<TSaga>(string Name, IReadOnlyList<SagaColumn> C
     /// <summary>A write-once property that a message's handler does not always need, and the SQL that reads it instead of its column.</summary>
     public (string Property, string Sql)? ReadForChange { get; init; }
 
-    /// <summary>A table whose column <c>id</c> lists retired ids. The statement that loads a saga also reports a <see cref="SagaTombstone"/> from it.</summary>
+    /// <summary>A table whose column <c>id</c> lists retired ids. Loading a saga also reports a <see cref="SagaTombstone"/> from it.</summary>
     public string? Tombstones { get; init; }
 
     /// <summary>Derives the table from an EF Core model.</summary>

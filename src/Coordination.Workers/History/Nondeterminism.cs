@@ -95,7 +95,8 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         Described(
             CheckpointSubject,
             name =>
-                $"After reading the checkpoint '{checkpoint}', the agent requests {name(skipped)}, which may repeat request {skipped.Number} or begin a new turn. "
+                $"After reading the checkpoint '{checkpoint}', the agent requests {name(skipped)}, "
+                + $"which may repeat request {skipped.Number} or begin a new turn. "
                 + "Call Kept directly before the code that it skips, and KeepAsync at the end of that code.",
             (Continue, "every request after a checkpoint counts as new")
         );
