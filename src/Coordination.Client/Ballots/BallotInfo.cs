@@ -42,6 +42,12 @@ public sealed record BallotInfo
     public DateTimeOffset? EndsAt { get; init; }
     public DateTimeOffset? DecidedAt { get; init; }
 
+    /// <summary>When the ballot's content was erased, or null. The decision and the names of the options remain.</summary>
+    public DateTimeOffset? ErasedAt { get; init; }
+
+    /// <summary>What verification found before the erasure, as JSON.</summary>
+    internal string? ErasureVerdict { get; init; }
+
     /// <summary>The reasons why the ballot was refused, as JSON.</summary>
     public string? Problems { get; init; }
 

@@ -9,7 +9,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
 {
     private const string Columns =
         "ballot_id, tenant, run_id, policy, tier, requester, question, options, voters, round, status, outcome, option, decided_by, people, "
-        + "opened_at, ends_at, decided_at";
+        + "opened_at, ends_at, decided_at, erased_at, erasure_verdict";
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string ballots = units.Dialect.Table("own_ballot");
@@ -30,7 +30,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
 
         var refused = await units.QueryAsync(
             new Statement(
-                $"SELECT tenant, reason, problems FROM {sql.Table("own_ballot_rejection")} WHERE ballot_id = @ballot ORDER BY at",
+                $"SELECT tenant, reason, problems, erased_at FROM {sql.Table("own_ballot_rejection")} WHERE ballot_id = @ballot ORDER BY at",
                 id
             ),
             row => new BallotInfo
@@ -47,6 +47,7 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
                 Status = "refused",
                 Outcome = row.GetString(1),
                 Problems = row.GetString(2),
+                ErasedAt = Time(row, 3),
             },
             cancellationToken
         );
@@ -116,6 +117,8 @@ internal sealed class BallotQueries(IUnitOfWorkFactory units)
             OpenedAt = Time(row, 15),
             EndsAt = Time(row, 16),
             DecidedAt = Time(row, 17),
+            ErasedAt = Time(row, 18),
+            ErasureVerdict = Text(row, 19),
         };
 
     private DateTimeOffset? Time(DbDataReader row, int column) => row.IsDBNull(column) ? null : sql.ReadTime(row, column);

@@ -15,6 +15,8 @@ internal static class BallotPrinter
     public static void Print(BallotInfo ballot, IReadOnlyList<BallotRecord> record, Output output)
     {
         output.Line($"ballot {ballot.BallotId}: {ballot.Status}{(ballot.Outcome is { } outcome ? $", {outcome}" : "")}");
+        if (ballot.ErasedAt is not null)
+            output.Line($"content erased: {Output.When(ballot.ErasedAt)}");
         if (ballot.Status == "refused")
         {
             output.Line($"not opened: {ballot.Problems}");

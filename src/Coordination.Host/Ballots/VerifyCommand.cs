@@ -40,6 +40,7 @@ internal static class VerifyCommand
                     ? [await BallotViews.FindAsync(office, one, cancellationToken)]
                     : await office.Ballots.ListAsync(limit: Most, cancellationToken: cancellationToken);
                 var (checkedBallots, sealedBallots, faults) = (0, 0, new List<string>());
+                var erased = new List<ErasureNote>();
                 foreach (var ballot in ballots)
                 {
                     if (ballot.Status is "voting" or "refused")
@@ -48,7 +49,16 @@ internal static class VerifyCommand
                         continue;
                     }
                     checkedBallots++;
-                    faults.AddRange(await FaultsAsync(office, ballot, cancellationToken));
+                    var (current, found) = (ballot, await FaultsAsync(office, ballot, cancellationToken));
+                    // An erasure may have rewritten the record since the ballot was listed.
+                    if (found.Count > 0 && ballot.ErasedAt is null)
+                    {
+                        current = await BallotViews.FindAsync(office, ballot.BallotId, cancellationToken);
+                        found = await FaultsAsync(office, current, cancellationToken);
+                    }
+                    faults.AddRange(found.Select(fault => $"ballot {ballot.BallotId}: {fault}"));
+                    if (current.ErasedAt is { } at && BallotVerdict.Parse(current.ErasureVerdict) is { } verdict)
+                        erased.Add(new ErasureNote(ballot.BallotId, at, verdict.Signed, verdict.DecisionHashBefore));
                 }
                 if (faults.Count > 0)
                     throw new CommandFailure(ExitCode.Failed, string.Join('\n', faults), [.. faults]);
@@ -58,11 +68,18 @@ internal static class VerifyCommand
                         verified = checkedBallots,
                         open = sealedBallots,
                         whole = true,
+                        erased = erased.Count > 0 ? erased : null,
                     },
                     _ =>
+                    {
+                        foreach (var note in erased)
+                            invocation.Output.Line(
+                                $"ballot {note.BallotId}: erased; {(note.Signed ? "signatures" : "record")} verified on {Output.When(note.ErasedAt)}"
+                            );
                         invocation.Output.Line(
                             $"{checkedBallots:N0} ballots verified, intact{(sealedBallots > 0 ? $"; {sealedBallots:N0} still open" : "")}."
-                        )
+                        );
+                    }
                 );
                 return ExitCode.Ok;
             }
@@ -70,17 +87,31 @@ internal static class VerifyCommand
         return command;
     }
 
-    private static async Task<IEnumerable<string>> FaultsAsync(Office office, BallotInfo ballot, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<string>> FaultsAsync(Office office, BallotInfo ballot, CancellationToken cancellationToken)
     {
         var lines = await office.Ballots.RecordAsync(ballot.BallotId, cancellationToken);
-        var faults = BallotAudit.Faults([.. lines.Select(line => (line.Line, line.Hash))], lines is [.., var last] ? last.LastHash : null);
+        var faults = BallotAudit.FaultsWith(
+            BallotVerdict.Parse(ballot.ErasureVerdict),
+            [.. lines.Select(line => (line.Line, line.Hash))],
+            lines is [.., var last] ? last.LastHash : null
+        );
         if (!faults.IsEmpty)
-            return faults.Select(fault => $"ballot {ballot.BallotId}: {fault}");
-        var decided = lines.Select(line => BallotRecord.Parse(line.Line).Decision).LastOrDefault(d => d is not null);
-        var view =
-            ballot.Status == "decided" && (decided?.Option != ballot.Option || decided?.Outcome != ballot.Outcome)
-                ? ["the decision in the ballot's row differs from the one in its record."]
-                : Array.Empty<string>();
-        return view.Select(fault => $"ballot {ballot.BallotId}: {fault}");
+            return faults;
+        var record = lines.Select(line => BallotRecord.Parse(line.Line)).ToList();
+        var decided = record.Select(line => line.Decision).LastOrDefault(d => d is not null);
+        if (ballot.Status == "decided" && (decided?.Option != ballot.Option || decided?.Outcome != ballot.Outcome))
+            return ["the decision in the ballot's row differs from the one in its record."];
+        // An erasure can rewrite the record and the row, but not the stored decision. Teams cannot read that.
+        if (ballot.ErasedAt is null || office.IsTeam)
+            return [];
+        var stored = await office.Units.QueryAsync(
+            BallotErasure.DecisionOf(office.Units.Dialect, ballot.BallotId),
+            BallotErasure.ReadDecision,
+            cancellationToken
+        );
+        return BallotAudit.DecisionFault(record, stored.SingleOrDefault()) is { } fault ? [fault] : [];
     }
+
+    /// <summary>An erased ballot that passed verification. Scripts read these members.</summary>
+    private sealed record ErasureNote(Guid BallotId, DateTimeOffset ErasedAt, bool Signed, string? PublishedHash);
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 
 namespace Coordination.Operations;
 
@@ -64,6 +65,25 @@ internal sealed class BallotReads(Reads reads)
         );
         return rows is [var (ballot, problems)] ? (ballot, problems) : null;
     }
+
+    /// <summary>Returns when the ballot was erased, with the verdict and the immutable decision, or null.</summary>
+    public Task<StoredErasure?> ErasureAsync(Guid id, CancellationToken cancellationToken) =>
+        reads.FindAsync(
+            $"""
+            SELECT e.erased_at, e.ballot_verdict, d.outcome, d.option, d.decided_by
+            FROM coordination.erasure e LEFT JOIN coordination.coord_v1_decisions d ON d.ballot_id = e.id WHERE e.id = {id} AND e.ballot_verdict IS NOT NULL
+            """,
+            row => new StoredErasure(
+                row.Time("erased_at"),
+                BallotVerdict.Parse(row.Text("ballot_verdict")),
+                row.TextOrNull("outcome") is { } outcome
+                    ? new RecordedDecision(outcome, row.TextOrNull("option"), row.Text("decided_by"), [])
+                    : null
+            ),
+            cancellationToken
+        );
+
+    public sealed record StoredErasure(DateTimeOffset At, BallotVerdict? Verdict, RecordedDecision? Decision);
 
     /// <summary>Returns the settings that were fixed when the ballot was opened, as JSON.</summary>
     public Task<string?> OpeningAsync(Guid id, CancellationToken cancellationToken) =>

@@ -58,6 +58,20 @@ public sealed class BallotDriver
         var (work, cause, team) = (Work(context), Cause(context), TeamOf(context));
         using var span = SagaSpan.Start(Wire.BallotsEndpoint, message, cause, own: null, ("coordination.ballot_id", message.BallotId));
         var now = await clock.NowWithinAsync(work, context.CancellationToken);
+        if (
+            await BallotErasure.ForbidsOpeningAsync(
+                work,
+                message.BallotId,
+                message.RunId ?? cause.RunId,
+                cause.Tenant,
+                context.CancellationToken
+            )
+        )
+        {
+            saga.IsNothing = true;
+            Refuse(work, cause, team, message.BallotId, WasErased);
+            return;
+        }
         var domain = check.DomainOf(message);
         var judged = domain is null
             ? new Dictionary<string, Competence>(0)
@@ -123,7 +137,9 @@ public sealed class BallotDriver
         var (work, cause) = (Work(context), Cause(context));
         var ballot = OfTenant(context.Saga, context.Message, cause);
         var opening = ballot.Opening;
-        if (OpeningCheck.HashesOf(context.Message).Contains(opening.ContentHash))
+        if (opening.IsErased is true)
+            Refuse(work, cause, TeamOf(context), opening.BallotId, WasErased);
+        else if (OpeningCheck.HashesOf(context.Message).Contains(opening.ContentHash))
             mail.OpenedAgain(work, context.Saga, ballot, cause);
         else
         {
@@ -148,6 +164,18 @@ public sealed class BallotDriver
     {
         var (work, cause) = (Work(context), Cause(context));
         var before = OfTenant(context.Saga, context.Message, cause);
+        IBallotMessage message = context.Message;
+        if (before.Opening.IsErased is true)
+        {
+            // A report still changes the voters' weights. The rules would only record and refuse any other message.
+            if (message is not ReportOutcome)
+            {
+                metrics.Refused(typeof(T).Name, ReasonCode.Expired);
+                logger.MessageWithoutEffect(typeof(T).Name, message.BallotId, ReasonCode.Expired, "The ballot was erased.");
+                return;
+            }
+            message = new BallotRedaction(before.Opening).Message(message);
+        }
         using var span = SagaSpan.Start(
             Wire.BallotsEndpoint,
             context.Message,
@@ -159,7 +187,7 @@ public sealed class BallotDriver
         var sender = SenderProof.Of(context);
         var stops = await reach.OfAsync(BallotClock.Of(before, context.Saga), isTimeUp: true, context.CancellationToken);
         var ballot = BallotClock.After(before, stops, now);
-        var decision = BallotClock.Waits(before, ballot, context.Message, now) ?? BallotRules.Decide(ballot, context.Message, sender, now);
+        var decision = BallotClock.Waits(before, ballot, message, now) ?? BallotRules.Decide(ballot, message, sender, now);
         if (decision.Refusal is { } reason)
         {
             metrics.Refused(typeof(T).Name, reason);
@@ -216,6 +244,16 @@ public sealed class BallotDriver
     }
 
     private const int MinimumHops = 3;
+
+    private static readonly Problem[] WasErased =
+    [
+        new()
+        {
+            Code = ReasonCode.IdempotencyConflict,
+            Path = "ballotId",
+            Message = "The ballot or its run was erased; use a new id for a new ballot.",
+        },
+    ];
 
     private void Carry(
         BallotDecision decision,

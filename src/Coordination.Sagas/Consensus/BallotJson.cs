@@ -16,6 +16,7 @@ namespace Coordination.Sagas.Consensus;
 [JsonSerializable(typeof(BallotRecord))]
 [JsonSerializable(typeof(BallotOpening))]
 [JsonSerializable(typeof(BallotState))]
+[JsonSerializable(typeof(BallotVerdict))]
 [JsonSerializable(typeof(BallotArgument))]
 [JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(IReadOnlyList<Problem>))]

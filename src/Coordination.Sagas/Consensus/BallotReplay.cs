@@ -19,6 +19,9 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
     private readonly List<string> deviations = [];
     private int next;
 
+    /// <summary>The messages that <see cref="Run"/> has replayed, each with the first line that it wrote.</summary>
+    public List<(RecordedInput Input, BallotRecord Line)> Inputs { get; } = [];
+
     /// <summary>Every deviation, with its line.</summary>
     public IReadOnlyList<string> Run()
     {
@@ -91,11 +94,15 @@ internal sealed class BallotReplay(IReadOnlyList<(BallotRecord Record, string Te
         // Messages reach a ballot by its id; the rules never see another's.
         if (line.Vote?.Cast.BallotId is { } other && other != ballot.Opening.BallotId)
             deviations.Add($"line {next + 1}: is a vote of ballot {other}; this is ballot {ballot.Opening.BallotId}.");
-        BallotDecision[] possible =
+        (RecordedInput Input, BallotDecision Decision)[] possible =
         [
-            .. RecordedInput.Of(ballot, line).Select(input => BallotRules.Take(ballot, input.Message, input.Sender, line.At, line)),
+            .. RecordedInput
+                .Of(ballot, line)
+                .Select(input => (input, BallotRules.Take(ballot, input.Message, input.Sender, line.At, line))),
         ];
-        return possible.FirstOrDefault(decision => Difference(decision).Count == 0) ?? possible[0];
+        var taken = possible.FirstOrDefault(one => Difference(one.Decision).Count == 0, possible[0]);
+        Inputs.Add((taken.Input, line));
+        return taken.Decision;
     }
 
     private IReadOnlyList<string> Difference(BallotDecision decision) =>

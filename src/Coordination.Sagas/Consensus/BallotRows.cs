@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace Coordination.Sagas.Consensus;
 
-/// <summary>One line of a ballot's record. Never changed.</summary>
+/// <summary>One line of a ballot's record. Only an erasure changes it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BallotRecordRow
 {

@@ -56,7 +56,11 @@ public static class BallotRules
     )
     {
         ArgumentNullException.ThrowIfNull(state);
-        var turn = new BallotTurn(state, now) { ReplaysForgedVote = recorded?.Vote?.Treatment == VoteTreatment.Forged };
+        var turn = new BallotTurn(state, now)
+        {
+            ReplaysForgedVote = recorded?.Vote?.Treatment == VoteTreatment.Forged,
+            ErasedVote = state.Opening.IsErased is true ? recorded?.Vote : null,
+        };
         // The timer may be on its way still; the database's clock decides what came in time.
         if (message is not BallotTimerDue && state.EndsAt is { } end && now >= end)
             turn.TimeIsOver();

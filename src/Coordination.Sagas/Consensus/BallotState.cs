@@ -20,7 +20,7 @@ public enum BallotStatus
     Decided,
 }
 
-/// <summary>What was fixed when the ballot was opened. Never changes.</summary>
+/// <summary>What was fixed when the ballot was opened. Only an erasure changes it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BallotOpening
 {
@@ -64,6 +64,10 @@ public sealed record BallotOpening
 
     /// <summary>SHA-256 of the message that opened it: another one with the same id is a mistake.</summary>
     public required string ContentHash { get; init; }
+
+    /// <summary>Whether the content was erased. An audit accepts this claim only with the erasure's <see cref="BallotVerdict"/>.</summary>
+    [JsonInclude]
+    internal bool? IsErased { get; init; }
 
     [JsonIgnore]
     public ImmutableArray<int> Panels => Electorate.Panels(Policy, [.. Seats.Select(seat => seat.Elector)], Flags, Domain);

@@ -6,16 +6,22 @@ namespace Coordination.Sagas.Consensus;
 // Taking votes, and counting them.
 internal sealed partial class BallotTurn
 {
+    private const string NoQuestion = "The vote does not say which question it answers.";
+    private const string OtherQuestion = "The vote answers another question than was asked.";
+
     /// <summary>
     /// Set when an audit replays a vote that was refused as forged. Releases up to 0.3 accepted only one of a question's two hashes, and did not record
     /// which.
     /// </summary>
     public bool ReplaysForgedVote { get; init; }
 
+    /// <summary>Set when a vote of an erased ballot is replayed. Its signature and question hash are gone, so the record says whether they were valid.</summary>
+    public RecordedVote? ErasedVote { get; init; }
+
     public void Voted(CastVote vote, VerifiedSender sender)
     {
         var hashes = vote.QuestionHash is null ? [] : CanonicalForms.QuestionHashes(BallotQuestion.Of(ballot, vote.Voter, default));
-        var (treatment, detail) = Judge(ballot, vote, sender, ReplaysForgedVote && hashes.Length > 1 ? [] : hashes);
+        var (treatment, detail) = Judge(vote, sender, ReplaysForgedVote && hashes.Length > 1 ? [] : hashes);
         var flip = Flip(vote, treatment);
         Append(
             BallotRecordKind.Vote,
@@ -58,12 +64,7 @@ internal sealed partial class BallotTurn
         };
 
     /// <summary>What a vote is worth to a ballot as it stands, and why when it does not count.</summary>
-    private static (VoteTreatment Treatment, string? Detail) Judge(
-        BallotState ballot,
-        CastVote vote,
-        VerifiedSender sender,
-        string[] questionHashes
-    )
+    private (VoteTreatment Treatment, string? Detail) Judge(CastVote vote, VerifiedSender sender, string[] questionHashes)
     {
         var opening = ballot.Opening;
         var place = opening.Seats.Select((seat, i) => (seat, i)).FirstOrDefault(s => s.seat.Elector.Voter == vote.Voter, (null!, -1)).i;
@@ -87,13 +88,8 @@ internal sealed partial class BallotTurn
                 ballot.WithArbiter ? VoteTreatment.Late : VoteTreatment.NotAsked,
                 ballot.WithArbiter ? "The voters are done; the arbiter decides." : $"'{vote.Voter}' has not been asked."
             );
-        if (vote.QuestionHash is null ? opening.Policy.Signed : !questionHashes.Contains(vote.QuestionHash))
-            return (
-                VoteTreatment.Forged,
-                vote.QuestionHash is null
-                    ? "The vote does not say which question it answers."
-                    : "The vote answers another question than was asked."
-            );
+        if (QuestionFault(vote, questionHashes) is { } fault)
+            return (VoteTreatment.Forged, fault);
         if (ballot.Votes.Any(v => v.Voter == vote.Voter && v.Round == vote.Round))
             return (VoteTreatment.Duplicate, $"'{vote.Voter}' has voted in this round; the first vote counts.");
         var electors = new HashSet<string>(StringComparer.Ordinal) { vote.Voter };
@@ -112,15 +108,26 @@ internal sealed partial class BallotTurn
         };
     }
 
-    private static string? Forgery(BallotPolicy policy, Seat seat, CastVote vote, VerifiedSender sender)
+    private string? QuestionFault(CastVote vote, string[] questionHashes)
+    {
+        if (ErasedVote is { } recorded)
+            return recorded.Detail is NoQuestion or OtherQuestion ? recorded.Detail : null;
+        if (vote.QuestionHash is null)
+            return Opening.Policy.Signed ? NoQuestion : null;
+        return questionHashes.Contains(vote.QuestionHash) ? null : OtherQuestion;
+    }
+
+    private string? Forgery(BallotPolicy policy, Seat seat, CastVote vote, VerifiedSender sender)
     {
         if (!seat.Users.IsEmpty && !sender.FromHere && (sender.User is null || !seat.Users.Contains(sender.User)))
             return $"The broker's user is not one of '{vote.Voter}'.";
         if (!policy.Signed)
             return null;
-        return seat.PublicKey is { } pem && VoterKey.Of(pem) is { } key && key.HasSigned(vote)
-            ? null
-            : $"The vote does not carry the signature of '{vote.Voter}', which tier {policy.Tier} asks for.";
+        var unsigned = $"The vote does not carry the signature of '{vote.Voter}', which tier {policy.Tier} asks for.";
+        var isSigned = ErasedVote is { } recorded
+            ? recorded.Detail != unsigned
+            : seat.PublicKey is { } pem && VoterKey.Of(pem) is { } key && key.HasSigned(vote);
+        return isSigned ? null : unsigned;
     }
 
     private string? Flip(CastVote vote, VoteTreatment treatment) =>

@@ -12,7 +12,7 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
     private static readonly IReadOnlyDictionary<string, string> None = new Dictionary<string, string>(StringComparer.Ordinal);
 
     // All of it follows from the record, which its last hash names.
-    private readonly Remembered<(Guid Ballot, string Hash), (BallotStory Story, string? Fault)> told = new(200);
+    private readonly Remembered<(Guid Ballot, string Hash, bool IsErased), (BallotStory Story, string? Fault)> told = new(200);
 
     /// <param name="id">The ballot.</param>
     /// <param name="viewer">Who looks.</param>
@@ -20,14 +20,23 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
     /// <param name="cancellationToken">Stops.</param>
     public async Task<BallotDetail> ShowAsync(Guid id, Viewer viewer, DateTimeOffset? moment, CancellationToken cancellationToken)
     {
-        var shown = await MakeAsync(id, viewer, moment, cancellationToken);
+        var erasure = await ballots.ErasureAsync(id, cancellationToken);
+        var shown = await MakeAsync(id, erasure, viewer, moment, cancellationToken);
+        if (erasure is not null)
+            return shown with { ErasedAt = erasure.At };
         // Written first: nothing is shown that is not recorded.
         if (shown.Subject is not null || shown.Options.Any(option => option.Arguments is not null))
             await audit.WriteAsync(new AuditEntry(viewer, "payload.read", $"ballot {id}", shown.Ballot.RunId, "done"), cancellationToken);
         return shown;
     }
 
-    private async Task<BallotDetail> MakeAsync(Guid id, Viewer viewer, DateTimeOffset? moment, CancellationToken cancellationToken)
+    private async Task<BallotDetail> MakeAsync(
+        Guid id,
+        BallotReads.StoredErasure? erasure,
+        Viewer viewer,
+        DateTimeOffset? moment,
+        CancellationToken cancellationToken
+    )
     {
         if (await ballots.FindAsync(id, cancellationToken) is not { } ballot)
             return await ballots.RefusalAsync(id, cancellationToken) is { } refusal
@@ -41,7 +50,11 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
                 ballot,
                 Opening((await ballots.OpeningAsync(id, cancellationToken))!),
                 story: null,
-                new RecordView(lines.Count, last, "The record cannot be read."),
+                new RecordView(
+                    lines.Count,
+                    last,
+                    erasure?.Verdict?.Fault is { } earlier ? $"Before the erasure, {earlier}" : "The record cannot be read."
+                ),
                 viewer,
                 None
             );
@@ -54,13 +67,14 @@ internal sealed class BallotBook(BallotReads ballots, RunPageReads runs, IAuditT
         }
         var hash = known == lines.Count ? last! : lines[known - 1].Hash;
         var (story, fault) = told.Get(
-            (id, hash),
+            (id, hash, erasure is not null),
             _ =>
                 (
                     new BallotStory(opening, [.. record.Take(known)]),
                     lines.Count > MostLines
                         ? $"The record has more than {MostLines} lines. Verify it with `{PrintedCommand.Of("ballots verify", id)}`."
-                        : BallotAudit.Faults(lines, last).FirstOrDefault()
+                        : BallotAudit.FaultsWith(erasure?.Verdict, lines, last).FirstOrDefault()
+                            ?? (erasure is null ? null : BallotAudit.DecisionFault(record, erasure.Decision))
                 )
         );
         var follows = moment is null && ballot.Status == "people" ? await FollowsAsync(opening, cancellationToken) : None;

@@ -48,4 +48,8 @@ public sealed record BallotDetail(
     RecordView Record,
     string? Reported,
     IReadOnlyList<ActionOffer> Actions
-);
+)
+{
+    /// <summary>When the ballot's content was erased, or null.</summary>
+    public DateTimeOffset? ErasedAt { get; init; }
+}
