@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Sagas.Erasure;
@@ -85,6 +86,11 @@ internal sealed class Eraser(IUnitOfWorkFactory units)
         {
             if (await JournalErasure.EraseAsync(work, new JournalReader(units), id, cancellationToken) is { } fault)
                 faults.Add($"The journal of {id} was not intact before the erasure: {fault}.");
+        }
+        foreach (var id in await tables.HasAsync(work, "ballot", cancellationToken) ? tree.Ballots : [])
+        {
+            if (await BallotErasure.EraseAsync(work, id, cancellationToken) is { } fault)
+                faults.Add($"Ballot {id} was not intact before the erasure: {fault}");
         }
         return faults;
     }
