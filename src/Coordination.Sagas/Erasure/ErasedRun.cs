@@ -9,8 +9,8 @@ namespace Coordination.Sagas.Erasure;
 internal static class ErasedRun
 {
     private static readonly FrozenSet<string> KeptInHistory = (
-        "agents answers ballot because corrected delayMs force heldMs incident lockWaitMs message option outcome plan policy reason remainingMs run "
-        + "source status suspendedMs version"
+        "agents answers ballot because corrected default delayMs force heldMs incident lockWaitMs message option outcome plan policy reason remainingMs run "
+        + "source status suspendedMs version waitedMs workedMs"
     )
         .Split(' ')
         .ToFrozenSet(StringComparer.Ordinal);

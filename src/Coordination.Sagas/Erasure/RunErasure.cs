@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
@@ -39,6 +40,12 @@ internal static class RunErasure
         ];
         foreach (var statement in statements)
             work.Execute(statement);
+        // The dead letter of a ballot without a run names the ballot only in its body.
+        foreach (var ballot in tree.Ballots.Select(id => Encoding.UTF8.GetBytes(id.ToString())))
+        {
+            var position = work.Dialect.IsSqlite ? (Sql)$"instr(body, {ballot})" : (Sql)$"position({ballot} IN body)";
+            work.Execute($"DELETE FROM coordination.dead_letter WHERE group_id IS NULL AND {position} > 0");
+        }
     }
 
     /// <summary>Returns the statements that erase a run's row and history; none if the id has no run.</summary>

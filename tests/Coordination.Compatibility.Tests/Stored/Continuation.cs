@@ -27,10 +27,17 @@ internal sealed class Continuation : IAsyncDisposable
         Bank = new Bank(book);
         Bank.Calls.Restore(work.Calls);
         teams = [.. database.Teams.Where(team => team.Stored.Agents != default).Select(team => Build(team.Use, team.Stored.Agents))];
-        app = Build(database.Use, teams is [] ? Part.All : Part.Services);
+        app = Build(database.Use, teams is [] ? Part.All : Part.Services, services => services.AddErasureClient());
 
-        WebApplication Build(Func<CoordinationBuilder, CoordinationBuilder> on, Part parts) =>
-            Installation.Build(on, parts, Bank, new Pace(notes: null), workers => workers.PollInterval = TimeSpan.FromMilliseconds(100));
+        WebApplication Build(Func<CoordinationBuilder, CoordinationBuilder> on, Part parts, Action<IServiceCollection>? more = null) =>
+            Installation.Build(
+                on,
+                parts,
+                Bank,
+                new Pace(notes: null),
+                workers => workers.PollInterval = TimeSpan.FromMilliseconds(100),
+                more
+            );
     }
 
     public Bank Bank { get; }

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Coordination.Operations;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -112,6 +113,7 @@ public abstract class Stored_work
         }
         (await today.AskAsync("audit")).GetRawText().ShouldContain("ordered twice");
         await ReadAsync(database);
+        await ShouldBeErasableAsync(today, database);
     }
 
     [Theory]
@@ -191,6 +193,29 @@ public abstract class Stored_work
 
     /// <summary>By ways that only one kind of database has.</summary>
     private protected virtual Task ReadAsync(StoredDatabase database) => Task.CompletedTask;
+
+    private protected virtual Task FinishUpgradeAsync(StoredDatabase database, Func<Task<ErasureResult>> erase) => Task.CompletedTask;
+
+    private async Task ShouldBeErasableAsync(Continuation today, StoredDatabase database)
+    {
+        var (work, erasure) = (database.Work, today.Get<ErasureClient>());
+        await FinishUpgradeAsync(database, () => erasure.EraseRunAsync(work.Runs["completed"], null, Cancel));
+        await using var connection = await database.OpenAsync();
+        (await MarkerScan.FindAsync(connection, "DE-4711")).ShouldNotBeEmpty();
+
+        foreach (var id in work.Runs.Values.Concat(work.Ballots.Values).Concat(work.Waits.Select(wait => wait.RunId)))
+        {
+            var result = await erasure.EraseRunAsync(id, new ErasureOptions { IncludeDetached = true }, Cancel);
+            result.Refusals.ShouldBeEmpty();
+            result.Faults.ShouldBeEmpty();
+        }
+
+        (await MarkerScan.FindAsync(connection, "DE-4711")).ShouldBeEmpty();
+        (await MarkerScan.FindAsync(connection, "\"order\":\"completed\"")).ShouldBeEmpty();
+        (await today.FaultsAsync(Cancel)).ShouldBeEmpty();
+        foreach (var id in work.Runs.Values)
+            (await today.AskAsync($"runs/{id}")).GetRawText().ShouldContain("\"erasedAt\":\"");
+    }
 
     /// <summary>The stored stops hold their runs while all others end. Then an operator ends the stops.</summary>
     private static async Task ResumeAsync(Continuation today, StoredWork work)

@@ -1,4 +1,5 @@
 using Coordination.Host.CommandLine;
+using Coordination.Operations;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
@@ -21,6 +22,12 @@ public sealed class Stored_work_on_servers : Stored_work
         await StoredPostgres.CopyAsync(release, Cancel);
 
     private protected override Task MigrateAsync(StoredDatabase database) => TypeAsync(database, "migrate");
+
+    private protected override async Task FinishUpgradeAsync(StoredDatabase database, Func<Task<ErasureResult>> erase)
+    {
+        string.Concat((await erase()).Refusals).ShouldContain("migrate --finish");
+        await TypeAsync(database, "migrate", "--finish");
+    }
 
     private protected override async Task ReadAsync(StoredDatabase database)
     {

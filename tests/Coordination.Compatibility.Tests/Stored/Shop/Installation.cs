@@ -52,7 +52,8 @@ internal static class Installation
         Part parts,
         Bank bank,
         Pace pace,
-        Action<WorkerOptions>? workers = null
+        Action<WorkerOptions>? workers = null,
+        Action<IServiceCollection>? more = null
     )
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { EnvironmentName = "Test" });
@@ -91,6 +92,7 @@ internal static class Installation
             builder.Services.ConfigureWorkers(workers ?? (_ => { }));
         if (parts.HasFlag(Part.Services))
             builder.Services.AddCoordinationMonitor(monitor => monitor.AllowAnonymous([.. MonitorRoles.All]));
+        more?.Invoke(builder.Services);
         var app = builder.Build();
         if (parts.HasFlag(Part.Services))
             app.MapCoordinationMonitor();
