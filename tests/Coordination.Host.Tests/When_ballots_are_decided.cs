@@ -1,7 +1,9 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
+using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Coordination.Sagas.Erasure;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -160,6 +162,28 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         await AskAsync($"ballots answer {ballot} none");
     }
 
+    [Fact, Trait("req", "VOTE-14")]
+    public async Task An_erased_one_says_so_and_still_verifies()
+    {
+        var run = await SubmitAsync("fraud");
+        var ballot = await WaitingAsync(run);
+        await AskAsync($"ballots answer {ballot} refund --note called --by ada");
+        await parliament.Runs.WaitAsync(run, Patience, Cancel);
+
+        (await new Eraser(parliament.Units).EraseAsync(run, Cancel)).Faults.ShouldBeEmpty();
+
+        var shown = (await AskAsync($"ballots show {ballot}")).All;
+        shown.ShouldContain("content erased:");
+        shown.ShouldContain("person 1 answered refund");
+        shown.ShouldNotMatch("cents|charge-back|called|at once");
+        (await AskAsync($"ballots verify {ballot}")).All.ShouldContain("erased; record verified on");
+        (await AskAsync($"ballots verify {ballot} --json"))
+            .Json.GetProperty("erased")[0]
+            .GetProperty("publishedHash")
+            .GetString()!
+            .Length.ShouldBe(64);
+    }
+
     [Fact]
     public async Task What_is_asked_the_wrong_way_is_refused_with_the_reason()
     {
@@ -287,6 +311,7 @@ public sealed class When_ballots_are_decided(When_ballots_are_decided.Parliament
         private IHost? host;
 
         public string Database { get; private set; } = "";
+        public IUnitOfWorkFactory Units => host!.Services.GetRequiredService<IUnitOfWorkFactory>();
         public RunClient Runs => host!.Services.GetRequiredService<RunClient>();
         public BallotClient Ballots => host!.Services.GetRequiredService<BallotClient>();
 

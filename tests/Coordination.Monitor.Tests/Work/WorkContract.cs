@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -96,6 +97,22 @@ public abstract class WorkContract
         detail = await host.UntilAsync($"ballots/{ballot}", b => b.GetProperty("reported").ValueKind == JsonValueKind.String, "operator");
         Offer(detail, "ballot.report").ShouldBeFalse("it counts once");
         (await host.GetAsync("voters")).GetProperty("rows").GetArrayLength().ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task An_erased_ballot_says_so_and_its_record_holds()
+    {
+        await using var host = await StartAsync();
+        var ballot = await host.OpenAsync("fraud-desk=refund");
+        (await host.UntilAsync($"ballots/{ballot}", b => Status(b) == "decided")).GetRawText().ShouldContain("because of");
+
+        await new Eraser(host.Units).EraseAsync(ballot, TestContext.Current.CancellationToken);
+
+        var detail = await host.GetAsync($"ballots/{ballot}", "approver,payload-reader");
+        detail.GetProperty("erasedAt").ValueKind.ShouldBe(JsonValueKind.String);
+        detail.GetProperty("record").GetProperty("fault").GetString().ShouldBeNull();
+        detail.GetProperty("decision").GetProperty("option").GetString().ShouldBe("refund");
+        detail.GetRawText().ShouldNotMatch("because of|visa-4711");
     }
 
     [Fact]

@@ -57,6 +57,9 @@ public sealed class BallotReplayTests
                 .. lines!.AsArray().Select(line => (line!["text"]!.GetValue<string>(), line["hash"]!.GetValue<string>())),
             ];
             BallotAudit.Faults(record).ShouldBeEmpty(name);
+            var erased = ErasedBallot.OfIntact(record.Select(line => line.Text));
+            var verdict = new BallotVerdict { Lines = record.Length, HashAfter = erased.State.RecordHash };
+            BallotAudit.FaultsWith(verdict, erased.Lines, verdict.HashAfter).ShouldBeEmpty($"{name}, erased");
             kinds.UnionWith(record.Select(line => BallotRecord.Parse(line.Text).Kind));
             record.ShouldAllBe(line => Records.InTheOlderForm(line.Text) == JsonNode.Parse(line.Text)!.ToJsonString(), name);
         }
