@@ -15,7 +15,7 @@ internal sealed partial class BallotTurn
     /// </summary>
     public bool ReplaysForgedVote { get; init; }
 
-    /// <summary>Set when a vote of an erased ballot is replayed. Its signature and question hash are gone, so the record says whether they were valid.</summary>
+    /// <summary>Set when an erased vote is replayed. Its signature and question hash are gone, so the record says whether they were valid.</summary>
     public RecordedVote? ErasedVote { get; init; }
 
     public void Voted(CastVote vote, VerifiedSender sender)
