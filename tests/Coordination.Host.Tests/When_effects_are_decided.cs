@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Coordination.Host.CommandLine;
+using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -248,6 +250,28 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         }
     }
 
+    [Theory, InlineData(false), InlineData(true), Trait("req", "WAL-03")]
+    public async Task Commands_say_that_a_run_was_erased_and_whether_its_journal_was_intact(bool isTampered)
+    {
+        var run = await post.Runs.SubmitAsync(
+            Plan.Named("drafts").Step("draft", "writer", new Letter("eve", 1)),
+            cancellationToken: Cancel
+        );
+        await EndAsync(run);
+        if (isTampered)
+            await post.TamperAsync($"UPDATE coordination.effect_journal SET detail = 'all is well' WHERE run_id = '{run}' AND seq = 2");
+
+        await new Eraser(post.Units).EraseAsync(run, Cancel);
+
+        var verified = await AskAsync($"journal verify {run}");
+        verified.ExitCode.ShouldBe(isTampered ? ExitCode.Failed : ExitCode.Ok, verified.All);
+        verified.All.ShouldContain(isTampered ? "failed verification before it was erased on" : "intact. Its content was erased on");
+        (await AskAsync($"runs show {run} --transcript")).Out.ShouldContain("texts were removed");
+        (await AskAsync($"runs watch {run}")).Out.ShouldContain("texts were removed");
+        (await AskAsync($"runs watch {run} --json")).Json.GetProperty("run").GetProperty("erasedAt").GetString().ShouldNotBeNull();
+        (await AskAsync($"runs export {run}")).Error.ShouldContain("so it cannot be exported");
+    }
+
     private Task<Typed> AskAsync(string command) =>
         Typed.RunAsync([], [.. command.Split(' '), "--database", post.Database], cancellationToken: Cancel);
 
@@ -325,6 +349,8 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
     {
         private readonly System.Collections.Concurrent.ConcurrentDictionary<Guid, int> mails = new();
         private IHost? host;
+
+        public IUnitOfWorkFactory Units => host!.Services.GetRequiredService<IUnitOfWorkFactory>();
 
         public string Database { get; private set; } = "";
 

@@ -12,6 +12,7 @@ internal static class RunPrinter
     public static void Outcome(RunInfo run, Output output)
     {
         output.Line(run.Reason is null ? run.Status : $"{run.Status}: {run.Reason}");
+        Erasure(run.ErasedAt, output);
         if (run.FailedStep is { } failed)
             output.Line(run.Detail is null ? $"failed at    {failed}" : $"failed at    {failed}: {run.Detail}");
         if (run.Compensated.Count > 0)

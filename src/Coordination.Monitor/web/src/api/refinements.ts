@@ -44,6 +44,8 @@ export type OperationKind =
   | 'run.undo'
   | 'run.again'
   | 'run.answer'
+  | 'run.erase'
+  | 'record.erase'
   | 'effect.resolve'
   | 'ballot.answer'
   | 'ballot.report'

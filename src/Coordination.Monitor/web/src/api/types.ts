@@ -214,6 +214,8 @@ export interface BallotDetail {
   reported: string | null
   /** What the viewer may do. */
   actions: ActionOffer[]
+  /** When the ballot's content was erased, or null. */
+  erasedAt: Time | null
 }
 
 /** A page of ballots. */
@@ -1000,6 +1002,10 @@ export interface OperationParameters {
   fromStep?: string | null
   /** run.again with fromStep: corrected outputs of reused steps, by step id. */
   outputs?: Record<string, unknown> | null
+  /** run.erase: also erase the detached runs that the runs have submitted. */
+  detached?: boolean | null
+  /** run.erase: also erase the shared records that the runs have written. */
+  records?: boolean | null
 }
 
 /** What an operation would do. */
@@ -1059,6 +1065,10 @@ export interface OperationTarget {
   letter?: number | null
   /** A budget's id. */
   budget?: string | null
+  /** A shared record's name. */
+  record?: string | null
+  /** The shared record's tenant. */
+  tenant?: string | null
 }
 
 /** What an option has. */
@@ -1408,6 +1418,8 @@ export interface RunDetail {
   locks: string[] | null
   /** The labels of the run, including inherited ones and those of joined submissions. */
   labels: string[] | null
+  /** When the run's content was erased; null if it was not. */
+  erasedAt: Time | null
 }
 
 /** One entry of the history. */

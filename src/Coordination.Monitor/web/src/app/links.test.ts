@@ -167,6 +167,7 @@ const detail = (more: Partial<RunSummary> = {}): RunDetail => ({
   priority: null,
   fairnessKey: null,
   labels: null,
+  erasedAt: null,
   locks: null,
 })
 const onRun = (tab: ReactNode, path: string, data: unknown, at = '/'): string =>

@@ -4,6 +4,7 @@ import type { BallotDetail, OptionView } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Chip, Tag } from '../ui/Chip'
 import { Id } from '../ui/Copy'
+import { Erased } from '../ui/Erased'
 import { plural } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Json } from '../ui/Json'
@@ -65,6 +66,7 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
     <div className={css.twoCol} data-page-copy={ballot.ballotId}>
       <div className="stack" style={{ gap: 24 }}>
         <div className="stack">
+          {detail.erasedAt && <Erased what="ballot" at={detail.erasedAt} />}
           <p className={css.question}>
             <Untrusted text={ballot.question} />
           </p>

@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import { hasRole, still, useApi, useMe, usePages } from '../api/queries'
 import type { RecordContent, RecordPage as History, RecordRow } from '../api/types'
+import { ActionButton } from '../operations/ActionButton'
 import { Button } from '../ui/Button'
 import { Page, Panel, Section } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
@@ -111,6 +112,15 @@ export const RecordPage = () => {
       heading={<Untrusted text={named.name} none="Record" />}
       crumbs={[{ href: '/records', text: 'Shared records' }]}
       note={<Untrusted text={`tenant ${named.tenant}`} line />}
+      actions={
+        <ActionButton
+          intent={{
+            kind: 'record.erase',
+            targets: [{ record: named.name, tenant: named.tenant }],
+            about: <Untrusted text={named.name} line />,
+          }}
+        />
+      }
     >
       <Versions key={keyOf(named)} named={named} />
     </Page>

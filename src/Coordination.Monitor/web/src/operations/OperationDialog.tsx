@@ -29,6 +29,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
 
   const words = kinds[intent.kind]
   const bulk = isBulk(intent)
+  const erases = intent.kind === 'run.erase' || intent.kind === 'record.erase'
   const request: OperationRequest = {
     kind: intent.kind,
     ...(intent.targets && { targets: intent.targets }),
@@ -104,6 +105,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
           <Untrusted text={found.sample[0]?.detail ?? null} />
         </p>
       )}
+      {erases && !bulk && found?.sample[0]?.status === 'waiting' && <Untrusted text={found.sample[0].detail} />}
       {intent.kind === 'budget.raise' && found?.sample[0] && <Untrusted text={found.sample[0].detail} line />}
       <label className={control.field}>
         <span>Reason{needsReason(request) ? '' : ' (optional)'}</span>
@@ -112,7 +114,7 @@ export const OperationDialog = ({ intent }: { intent: Intent }) => {
           value={reason}
           required={needsReason(request)}
           onChange={event => setReason(event.target.value)}
-          placeholder="Recorded in the audit log"
+          placeholder={erases ? 'Kept in the audit log, so do not name the person' : 'Recorded in the audit log'}
           data-testid="operation-reason"
         />
       </label>

@@ -29,6 +29,11 @@ const amounts = [
   ['tokens', 'Tokens to add'],
 ] as const
 
+const erasedWith = [
+  ['detached', 'Also erase the detached runs that these runs submitted'],
+  ['records', 'Also erase the shared records that these runs wrote'],
+] as const
+
 const Choices = ({
   legend,
   options,
@@ -110,6 +115,13 @@ export const ParameterForm = ({ intent, value, change }: Props) => {
           </span>
         </label>
       )
+    case 'run.erase':
+      return erasedWith.map(([name, label]) => (
+        <label key={name} className={control.choice}>
+          <input type="checkbox" checked={value[name] === true} onChange={event => change({ ...value, [name]: event.target.checked })} />
+          <span>{label}</span>
+        </label>
+      ))
     case 'run.again':
       return <RunAgainForm run={intent.run} value={value} change={change} />
     case 'run.answer':

@@ -21,6 +21,18 @@ export const kinds: Record<OperationKind, KindWords> = {
   },
   'run.again': { verb: 'Run again', says: 'The plan is submitted as a new run. The earlier run does not change.', reason: true },
   'run.answer': { verb: 'Answer question', says: 'The step that asked continues with your answer.' },
+  'run.erase': {
+    verb: 'Erase',
+    says: 'Inputs, outputs and texts are permanently removed from the whole run tree: parent and child runs, reruns and ballots. Statuses, effects and costs remain.',
+    danger: true,
+    reason: true,
+  },
+  'record.erase': {
+    verb: 'Erase record',
+    says: 'The value of every version is permanently removed. The name of the record remains.',
+    danger: true,
+    reason: true,
+  },
   'effect.resolve': {
     verb: 'Resolve effect',
     says: 'The outcome of this effect is unknown. Your answer is recorded as its outcome, and the run continues from it.',

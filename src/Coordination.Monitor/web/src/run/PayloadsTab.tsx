@@ -21,7 +21,7 @@ const payloadWords: Record<string, string> = {
 
 /** Read only by whoever may, and only when opened: each reading is written down. */
 export const PayloadsTab = () => {
-  const { id, at, setAt } = useRun()
+  const { id, at, setAt, detail } = useRun()
   const { data: me } = useMe()
   const may = hasRole(me, 'payload-reader')
   const query = useApi<Payloads>(still, asOf(`/runs/${id}/payloads`, at), { enabled: may, staleTime: Infinity })
@@ -39,7 +39,7 @@ export const PayloadsTab = () => {
     <View query={query} what="the payloads">
       {data =>
         data.rows.length === 0 ? (
-          <Empty icon="audit" title="No payloads are stored" />
+          <Empty icon="audit" title={detail.erasedAt ? 'The payloads were erased' : 'No payloads are stored'} />
         ) : (
           <div className="stack" style={{ gap: 20 }}>
             <p className="muted">Payloads are listed in order of use. The audit log records that you read them.</p>

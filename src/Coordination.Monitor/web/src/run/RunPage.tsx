@@ -1,7 +1,8 @@
-import { Suspense, useState, type ComponentType } from 'react'
+import { useQueryClient } from '@tanstack/react-query'
+import { Suspense, useEffect, useState, type ComponentType } from 'react'
 import { Link } from 'wouter'
 import { apiUrl } from '../api/client'
-import { useApi } from '../api/queries'
+import { still, useApi } from '../api/queries'
 import type { RunDetail } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Boundary } from '../app/Boundary'
@@ -13,6 +14,7 @@ import { Chip, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
 import { chunk } from '../ui/chunk'
 import { Id } from '../ui/Copy'
+import { Erased } from '../ui/Erased'
 import { compact, count } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Linked } from '../ui/Linked'
@@ -136,6 +138,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
   const [expanded, setExpanded] = useState(false)
   return (
     <>
+      {detail.erasedAt && <Erased what="run" at={detail.erasedAt} />}
       <p className={css.story}>
         <Untrusted text={detail.story} />
       </p>
@@ -277,6 +280,16 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
   const query = useApi<RunDetail>(topic, asOf(`/runs/${id}`, at), { keep: true })
   const detail = query.data?.run.runId === id ? query.data : undefined
   const name = detail ? revealedText(detail.run.name) : 'Run'
+  const erasedAt = detail?.erasedAt
+  const client = useQueryClient()
+  // Payloads are read only once, so the page still has them after another person has erased the run.
+  useEffect(() => {
+    if (erasedAt)
+      void client.resetQueries({
+        queryKey: [still],
+        predicate: ({ queryKey, state }) => state.data !== undefined && String(queryKey[1]).includes(id),
+      })
+  }, [client, erasedAt, id])
 
   return (
     <Page
@@ -315,7 +328,7 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
               <Icon name="download" />
               Export
             </a>
-            <ReplayExport id={id} />
+            {!erasedAt && <ReplayExport id={id} />}
             <StopButton choices={runChoices(id)} why={detail.run.endedAt === null ? null : 'The run has ended.'} />
             {detail.actions
               .filter(offer => ofRun.has(offer.kind) || offer.kind === 'dead-letter.retry')
@@ -343,6 +356,9 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
                   }
                 />
               ))}
+            {detail.run.endedAt !== null && at === null && !erasedAt && (
+              <ActionButton intent={{ kind: 'run.erase', targets: [{ run: id }] }} />
+            )}
           </>
         )
       }
@@ -358,7 +374,7 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
               <div data-testid={`view-${view.key}`}>
                 <Boundary at={view.key}>
                   <Suspense fallback={<Loading />}>
-                    <view.Content />
+                    <view.Content key={erasedAt} />
                   </Suspense>
                 </Boundary>
               </div>

@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { apiUrl, getJson, queryString } from '../api/client'
 import { still } from '../api/queries'
 import type { RunCount, RunFacets } from '../api/types'
+import { ActionButton } from '../operations/ActionButton'
 import { Button } from '../ui/Button'
 import control from '../ui/control.module.css'
 import { count } from '../ui/format'
@@ -18,7 +19,7 @@ import { chosenColumns, columns as allColumns, narrowColumns } from './columns'
 import { Facets } from './Facets'
 import { fitting, withContent } from './fitting'
 import { QueryBar, useParsed } from './QueryBar'
-import { parseQuery, withoutClause } from './queryText'
+import { namesSubject, parseQuery, withoutClause } from './queryText'
 import { RunGrid } from './RunGrid'
 import { RunPeek } from './RunPeek'
 import css from './runs.module.css'
@@ -118,6 +119,9 @@ export const RunsPage = () => {
           <Button look="quiet" icon="retry" onClick={show} title="Reload the list">
             Refresh
           </Button>
+          {!unread && namesSubject(q) && (
+            <ActionButton label="Erase all that match…" intent={{ kind: 'run.erase', select: { query: q } }} />
+          )}
           {unread ? (
             <Button icon="download" why="Correct the query first. The export contains its results.">
               Export

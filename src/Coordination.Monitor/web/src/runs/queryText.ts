@@ -51,6 +51,12 @@ const same = (clause: QueryClause, field: string): boolean =>
 export const hasValue = (text: string, field: string, value: string): boolean =>
   parseQuery(text).some(clause => same(clause, field) && clause.values.includes(value))
 
+/** Whether a query selects only by label, scope or requester, and perhaps by tenant, as an erasure must. */
+export const namesSubject = (text: string): boolean => {
+  const clauses = parseQuery(text).filter(clause => !same(clause, 'tenant'))
+  return clauses.length > 0 && clauses.every(clause => ['label', 'scope', 'requester'].some(field => same(clause, field)))
+}
+
 /** Several values of one field are alternatives, so a second facet of it joins the clause that is there. */
 export const toggleValue = (text: string, field: string, value: string): string => {
   const clause = parseQuery(text).find(item => same(item, field))
