@@ -29,7 +29,7 @@ export const kinds: Record<OperationKind, KindWords> = {
   },
   'record.erase': {
     verb: 'Erase record',
-    says: 'The value of every version is permanently removed. The name of the record remains.',
+    says: 'An erasure cannot be undone.',
     danger: true,
     reason: true,
   },
