@@ -90,11 +90,7 @@ internal static class VerifyCommand
     private static async Task<IReadOnlyList<string>> FaultsAsync(Office office, BallotInfo ballot, CancellationToken cancellationToken)
     {
         var lines = await office.Ballots.RecordAsync(ballot.BallotId, cancellationToken);
-        var faults = BallotAudit.FaultsWith(
-            BallotVerdict.Parse(ballot.ErasureVerdict),
-            [.. lines.Select(line => (line.Line, line.Hash))],
-            lines is [.., var last] ? last.LastHash : null
-        );
+        var faults = BallotAudit.FaultsOf(ballot, lines);
         if (!faults.IsEmpty)
             return faults;
         var record = lines.Select(line => BallotRecord.Parse(line.Line)).ToList();

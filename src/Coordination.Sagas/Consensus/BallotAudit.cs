@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text.Json;
+using Coordination.Workers;
 
 namespace Coordination.Sagas.Consensus;
 
@@ -16,6 +17,14 @@ public static class BallotAudit
     /// <param name="lastHash">The hash kept in the ballot's row, which a cut-off record does not reach; null where it is not known.</param>
     public static ImmutableArray<string> Faults(IReadOnlyList<(string Text, string Hash)> lines, string? lastHash = null) =>
         FaultsWith(erasure: null, lines, lastHash);
+
+    /// <summary>Verifies a ballot as <c>BallotClient</c> returns it. Unlike <see cref="Faults"/>, this can confirm an erased ballot.</summary>
+    public static ImmutableArray<string> FaultsOf(BallotInfo ballot, IReadOnlyList<BallotLine> record)
+    {
+        ArgumentNullException.ThrowIfNull(ballot);
+        var lastHash = record is [.., var last] ? last.LastHash : null;
+        return FaultsWith(BallotVerdict.Parse(ballot.ErasureVerdict), [.. record.Select(line => (line.Line, line.Hash))], lastHash);
+    }
 
     /// <summary>Verifies a record together with the verdict of its erasure, which is null if the ballot was not erased.</summary>
     internal static ImmutableArray<string> FaultsWith(

@@ -6,8 +6,16 @@ namespace Coordination.Sagas.Erasure;
 /// <summary>Finds the <see cref="ErasureTree"/> of a run or ballot by following the links between runs in both directions.</summary>
 internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, CancellationToken cancellationToken)
 {
+    // Every statement of an erasure looks up a few ids. Plans that were made while the tables were small would scan them for each tree.
+    private static readonly Sql UseIndexes = $"""
+        SELECT set_config('enable_seqscan', 'off', TRUE), set_config('enable_hashjoin', 'off', TRUE), set_config('enable_mergejoin', 'off', TRUE),
+          set_config('jit', 'off', TRUE), set_config('plan_cache_mode', 'force_generic_plan', TRUE)
+        """;
+
     public async Task<ErasureTree> ReadAsync(Guid id, bool withDetached)
     {
+        if (!work.Dialect.IsSqlite)
+            await work.QueryAsync(UseIndexes, _ => 1, cancellationToken);
         var hasBallots = await tables.HasAsync(work, "ballot", cancellationToken);
         var hasJournals = await tables.HasAsync(work, "effect_journal", cancellationToken);
         HashSet<Guid> ids = [id];
@@ -60,6 +68,8 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
         {
             await work.QueryAsync(exclusive, _ => 1, cancellationToken);
             await LockAsync($"SELECT 1 FROM coordination.run WHERE run_id {ids:in} ORDER BY run_id FOR UPDATE");
+            if (tree.Ballots.Count > 0 && await tables.HasAsync(work, "ballot", cancellationToken))
+                await LockAsync($"SELECT 1 FROM coordination.ballot WHERE ballot_id {ids:in} ORDER BY ballot_id FOR UPDATE");
             if (await tables.HasAsync(work, "step_claim", cancellationToken))
                 await LockAsync($"SELECT 1 FROM coordination.step_claim WHERE run_id {ids:in} ORDER BY id FOR UPDATE");
             // A reader of the feed holds this lock while it copies the history of a tree.

@@ -715,7 +715,17 @@ END $$;
 
 CREATE FUNCTION coordination.erasure_guard() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
+DECLARE
+    of_id uuid;
 BEGIN
+    -- An erasure locks these rows, so the check below waits for its commit.
+    IF TG_TABLE_NAME = 'dead_letter' THEN of_id := NEW.group_id; ELSE of_id := NEW.run_id; END IF;
+    IF to_regclass('coordination.run') IS NOT NULL THEN
+        PERFORM FROM coordination.run r WHERE r.run_id = of_id AND r.ended_at IS NOT NULL FOR KEY SHARE;
+    END IF;
+    IF to_regclass('coordination.ballot') IS NOT NULL THEN
+        PERFORM FROM coordination.ballot b WHERE b.ballot_id = of_id AND b.status = 'Decided' FOR KEY SHARE;
+    END IF;
     IF TG_TABLE_NAME <> 'dead_letter' THEN
         IF EXISTS (SELECT FROM coordination.erasure e WHERE e.id = NEW.run_id AND e.sealed) THEN
             RETURN NULL;

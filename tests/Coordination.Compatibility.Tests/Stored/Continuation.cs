@@ -122,10 +122,8 @@ internal sealed class Continuation : IAsyncDisposable
         foreach (var (name, ballot) in work.Ballots)
         {
             var lines = await Ballots.RecordAsync(ballot, ct);
-            if (lines is [.., var last])
-                faults.AddRange(
-                    BallotAudit.Faults([.. lines.Select(l => (l.Line, l.Hash))], last.LastHash).Select(fault => $"{name}: {fault}")
-                );
+            if (lines.Count > 0)
+                faults.AddRange(BallotAudit.FaultsOf((await Ballots.GetAsync(ballot, ct))!, lines).Select(fault => $"{name}: {fault}"));
         }
         return faults;
     }

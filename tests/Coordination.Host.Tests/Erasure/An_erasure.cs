@@ -11,7 +11,7 @@ namespace Coordination.Host.Tests.Erasure;
 [Trait("req", "TRC-12")]
 public abstract class An_erasure(bool onServers)
 {
-    private const string Customer = "quillfeather";
+    protected const string Customer = "quillfeather";
     private const string Books = """
         SELECT 'spend', model, sum(usd), sum(calls) FROM coordination.spend_day GROUP BY model
         UNION ALL SELECT tool, status, sum(calls), count(*) FROM coordination.effect GROUP BY tool, status
@@ -20,7 +20,7 @@ public abstract class An_erasure(bool onServers)
         UNION ALL SELECT 'cost', scope, sum(usd), sum(tokens) FROM coordination.run_cost GROUP BY scope ORDER BY 1, 2
         """;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Removes_the_customer_from_every_column_and_keeps_the_books()
@@ -151,7 +151,7 @@ public abstract class An_erasure(bool onServers)
         foreach (var id in await insurer.QueryAsync("SELECT ballot_id FROM coordination.ballot"))
         {
             var lines = await insurer.Get<BallotClient>().RecordAsync(Guid.Parse(id), Token);
-            BallotAudit.Faults([.. lines.Select(line => (line.Line, line.Hash))], lines[^1].LastHash).ShouldBeEmpty();
+            BallotAudit.FaultsOf((await insurer.Get<BallotClient>().GetAsync(Guid.Parse(id), Token))!, lines).ShouldBeEmpty();
         }
     }
 
@@ -167,4 +167,25 @@ public abstract class An_erasure(bool onServers)
 public sealed class An_erasure_on_SQLite() : An_erasure(onServers: false);
 
 [Trait("needs", "servers")]
-public sealed class An_erasure_on_servers() : An_erasure(onServers: true);
+public sealed class An_erasure_on_servers() : An_erasure(onServers: true)
+{
+    [Fact]
+    public async Task Drops_a_value_that_is_stored_while_it_commits()
+    {
+        await using var insurer = await Insurer.StartAsync(onServers: true);
+        var (run, units) = ((await insurer.RunAsync(Customer, "pay")).RunId, insurer.Get<IUnitOfWorkFactory>());
+        await insurer.IdleAsync();
+        await using var work = units.Create(alone: true);
+        await new Eraser(units).EraseAsync(work, run, withDetached: false, operationId: null, Token);
+
+        var late = units.ExecuteAsync(
+            new Statement($"INSERT INTO coordination.stored_body VALUES ('{run}', '', 0, '{Customer}', TRUE, now())"),
+            Token
+        );
+        const string Blocked = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
+        await Eventually.Until(async () => await insurer.QueryAsync(Blocked) is [_, ..], Insurer.Patience, "the insertion to wait", Token);
+        await work.CommitAsync(Token);
+
+        (await late).ShouldBe(0);
+    }
+}
