@@ -85,8 +85,12 @@ internal static class ErasureDialog
                 );
                 List(output, "Refused, and unchanged", result.Refusals);
                 List(output, "Failed verification", result.Faults);
-                List(output, "Detached runs that keep their content without --detached", result.KeptDetachedRuns);
-                List(output, "Shared records that keep their values without --records", result.KeptRecords);
+                // Once the labels are erased, repeating the command with another option finds nothing.
+                var (detached, records) = result.OperationId is null
+                    ? ("without --detached", "without --records")
+                    : ("until you erase them with runs erase RUN", "until you erase them with records erase NAME");
+                List(output, $"Detached runs that keep their content {detached}", result.KeptDetachedRuns);
+                List(output, $"Shared records that keep their values {records}", result.KeptRecords);
                 List(output, "Not in this database", result.Unknown);
                 if (result.OperationId is { } id)
                     output.Line($"Details: {PrintedCommand.Of("operations show", id)}");

@@ -37,6 +37,11 @@ internal static class SubmitCommand
             CustomParser = CommonOptions.Id,
         };
         var tenant = new Option<string?>("--tenant") { Description = "The run's tenant. Default: default.", HelpName = "TENANT" };
+        var labels = new Option<string[]>("--label")
+        {
+            Description = "A label by which the run can be found and erased, for example customer=17. Can be repeated.",
+            HelpName = "KEY=VALUE",
+        };
         var budget = new Option<string?>("--budget")
         {
             Description = "The most that the run and all runs that it causes may spend, in US dollars. Overrides the plan's budget.usd.",
@@ -73,6 +78,7 @@ internal static class SubmitCommand
             scope,
             runId,
             tenant,
+            labels,
             budget,
             priority,
             fairnessKey,
@@ -128,6 +134,7 @@ internal static class SubmitCommand
                     Priority = arguments.GetValue(priority) is { } level ? Enum.Parse<RunPriority>(level, ignoreCase: true) : null,
                     FairnessKey = arguments.GetValue(fairnessKey),
                     StartAt = start,
+                    Labels = [.. (arguments.GetValue(labels) ?? []).Select(LabelOf)],
                 };
                 var id = await SubmitAsync(office, plan, options, cancellationToken);
                 if (start is not null)
@@ -147,6 +154,11 @@ internal static class SubmitCommand
         );
         return command;
     }
+
+    private static KeyValuePair<string, string> LabelOf(string text) =>
+        text.Split('=', 2) is [var key, var value]
+            ? new(key, value)
+            : throw new CommandFailure(ExitCode.Usage, "--label must be KEY=VALUE, for example customer=17.");
 
     private static async Task<Guid> SubmitAsync(Office office, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -49,6 +50,15 @@ internal sealed class ErasureQuery
     )
     {
         tenants = TenantsOf(tenants);
+        // These are read first, so that a submission that a host accepts meanwhile is found as a run.
+        var unaccepted = await units.QueryAsync(
+            UnacceptedSubmission.Where($"TRUE"),
+            row =>
+                IsSelected(UnacceptedSubmission.Read(row)) && tenants?.Contains(UnacceptedSubmission.TenantOf(row)) is not false
+                    ? row.IdOrNull("group_id")
+                    : null,
+            cancellationToken
+        );
         var matches = Sql.Join(" INTERSECT ", clauses.Where(clause => clause.Field != "tenant").Select(Matches));
         var rows = await units.QueryAsync(
             $"""
@@ -67,8 +77,21 @@ internal sealed class ErasureQuery
             .. rows.Where(row => tenants?.Contains(row.Tenant) is not false)
                 .Where(row => row.Parent is not { } parent || !runs.Contains((parent, row.Tenant)))
                 .Select(row => row.IsBallot ? new OperationTarget { Ballot = row.Id } : new OperationTarget { Run = row.Id }),
+            .. unaccepted.OfType<Guid>().Except(rows.Select(row => row.Id)).Select(id => new OperationTarget { Run = id }),
         ];
     }
+
+    private bool IsSelected(UnacceptedSubmission? submission) =>
+        submission is not null
+        && clauses.All(clause =>
+            clause.Field switch
+            {
+                "label" => clause.Values.Intersect(submission.Labels ?? [], StringComparer.Ordinal).Any(),
+                "scope" => clause.Values.Any(value => value == submission.BusinessScope),
+                "requester" => clause.Values.Any(value => value == submission.Requester),
+                _ => true,
+            }
+        );
 
     private IReadOnlySet<string>? Narrow(IReadOnlySet<string>? allowed, string name) =>
         clauses

@@ -33,7 +33,7 @@ internal static class ErasureRefusals
             UNION ALL SELECT 3, 'compensation', run_id, '' FROM coordination.run WHERE run_id {these} AND ending LIKE '%"undoUntil":%'
             UNION ALL SELECT 7, 'lock', run_id, '' FROM coordination.lock_request WHERE run_id {these}
             UNION ALL SELECT CASE WHEN created_at > {-SettlingTime:fromNow} THEN 9 ELSE 8 END, 'message', group_id, message_type
-              FROM coordination.outbox WHERE group_id {these} AND token IS NULL
+              FROM coordination.outbox WHERE group_id {these} AND (token IS NULL OR message_type = 'run.submit.v1')
             {Sql.If(!work.Dialect.IsSqlite, upgrade)}
             {Sql.If(hasBallots, ballots)}
             {Sql.If(hasJournals, workers)}

@@ -35,6 +35,12 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
 
         var traces = await TracesAsync(ids, hasBallots, hasJournals);
         if (traces.Count == 0)
+            traces = await work.QueryAsync(
+                UnacceptedSubmission.Where($"group_id = {id}"),
+                row => new Trace(id, "submission", 0, UnacceptedSubmission.TenantOf(row), null),
+                cancellationToken
+            );
+        if (traces.Count == 0)
             return new ErasureTree { RootId = id, Refusal = $"The database has no run or ballot {id}." };
         var ballots = traces
             .Where(trace => trace.Kind == "ballot")
@@ -49,7 +55,7 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             Tenant = tenants.FirstOrDefault()?.Tenant ?? "unknown",
             Runs = [.. left.Except(ballots)],
             Ballots = [.. left.Intersect(ballots)],
-            Detached = [.. links.Select(link => link.Lower).Except(ids).Order()],
+            Detached = await UnerasedAsync([.. links.Select(link => link.Lower).Except(ids).Order()]),
             EndedAt = traces.Max(trace => trace.EndedAt),
         };
         return tree.IsAlreadyErased ? tree : await ErasureRefusals.CheckAsync(work, tree, hasBallots, hasJournals, cancellationToken);
@@ -83,6 +89,16 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
         }
         return tree;
     }
+
+    private async Task<List<Guid>> UnerasedAsync(List<Guid> ids) =>
+        ids is []
+            ? ids
+            :
+            [
+                .. ids.Except(
+                    await work.QueryAsync($"SELECT id FROM coordination.erasure WHERE id {ids:in}", row => row.Id("id"), cancellationToken)
+                ),
+            ];
 
     private async Task LockAsync(Sql query) => await work.QueryAsync(query, _ => 1, cancellationToken);
 

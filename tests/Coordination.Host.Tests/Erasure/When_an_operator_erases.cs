@@ -1,4 +1,6 @@
 using System.Net;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Monitor;
 using Coordination.Persistence;
@@ -69,6 +71,28 @@ public abstract class When_an_operator_erases(ErasingProgram program)
         first.KeptRecords.ShouldBe([Account]);
         (first.Counts, second.Counts).ShouldBe(("2 runs", "1 run and 1 record"));
         (await AuditAsync()).ShouldNotContain(customer);
+    }
+
+    [Fact]
+    public async Task A_submission_that_no_host_has_accepted_is_refused_and_not_overlooked()
+    {
+        var id = Guid.CreateVersion7();
+        var submission = new SubmitRun
+        {
+            RunId = id,
+            Requester = "app",
+            Plan = Plan.Named("late").Step("one", "clerk").Build(),
+            Labels = [$"customer={customer}"],
+        };
+        await using (var work = Units.Create())
+        {
+            var message = ContractOutgoing.To(Wire.RunsEndpoint, submission, App.Get<EnvelopeFactory>().Root(id) with { RunId = id });
+            work.Send(message with { Delay = TimeSpan.FromDays(1) });
+            await work.CommitAsync(Cancel);
+        }
+        await Units.ExecuteAsync($"UPDATE coordination.outbox SET created_at = {DateTimeOffset.UnixEpoch} WHERE group_id = {id}", Cancel);
+
+        (await TypeAsync($"runs erase --label customer={customer} --yes", ExitCode.Failed)).Out.ShouldContain("has not been delivered");
     }
 
     [Fact]
