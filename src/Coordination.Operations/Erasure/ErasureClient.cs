@@ -75,9 +75,11 @@ public sealed class ErasureClient
         }
         catch (Refusal refusal)
         {
+#pragma warning disable MA0015 // The refusal names the argument of the public method.
             throw refusal.Problems is null
                 ? new InvalidOperationException(refusal.Message, refusal)
                 : new ArgumentException(refusal.Message, refusal);
+#pragma warning restore MA0015
         }
     }
 }

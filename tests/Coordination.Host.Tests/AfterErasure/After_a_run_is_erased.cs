@@ -250,7 +250,7 @@ public abstract class After_a_run_is_erased(Payments host)
         await EraseAsync(units, run);
         if (isDeleted)
         {
-            var past = DateTimeOffset.UtcNow.AddDays(-100);
+            var past = TimeProvider.System.GetUtcNow().AddDays(-100);
             await units.ExecuteAsync($"UPDATE coordination.run SET accepted_at = {past}, ended_at = {past} WHERE run_id = {run}", Cancel);
             await host.Get<RunRetention>().SweepAsync(Cancel);
             (await runs.GetAsync(run, Cancel)).ShouldBeNull();

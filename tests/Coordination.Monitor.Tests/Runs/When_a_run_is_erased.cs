@@ -64,7 +64,7 @@ public abstract class When_a_run_is_erased(bool postgres)
         await using var host = await StartAsync(all => all.AddSingleton<NoticeSender>());
         foreach (var writer in host.Get<IEnumerable<IHostedService>>().Where(service => service is Projector or UsageCounter))
             await writer.StopAsync(Stop);
-        var (units, now, operation) = (host.Units, DateTimeOffset.UtcNow, Guid.NewGuid());
+        var (units, now, operation) = (host.Units, TimeProvider.System.GetUtcNow(), Guid.NewGuid());
         var (run, other) = (await FailAsync(host, Name), await FailAsync(host, "ganon"));
         await using var link = new InterruptedLink(units);
         var (list, feed) = (new RunList(link), new UsageFeed(units));

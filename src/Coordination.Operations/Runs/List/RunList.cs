@@ -1,4 +1,3 @@
-using Coordination.Persistence;
 using Coordination.Workers;
 
 namespace Coordination.Operations;
