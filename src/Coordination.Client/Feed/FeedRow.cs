@@ -36,7 +36,10 @@ internal sealed record FeedRow(long Number, bool EndsRun, FeedEvent Event)
                 Reason = isGap ? type : Value(6),
                 Name = type == "question" ? null : Value(7),
                 QuestionId = type == "question" ? Value(7) : null,
-                Text = Value(8),
+                Text =
+                    type == TextTypes.Dropped && Value(7) is null
+                        ? $"The step published {LimitDetails.Texts}, or its text could not be stored."
+                        : Value(8),
                 Percent = row.IsDBNull(9) ? null : row.GetInt32(9),
                 BallotId = row.IsDBNull(10) ? null : sql.ReadGuid(row, 10),
             }

@@ -87,9 +87,18 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
             EndedAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
             ErasedAt = row.IsDBNull(14) ? null : sql.ReadTime(row, 14),
-            Detail = Text(row, 8),
+            Detail = Text(row, 8) ?? (row.IsDBNull(2) ? LimitOfRun(row) : null),
             Cost = RunCost.Parse(Text(row, 11)),
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
+        };
+
+    private string? LimitOfRun(DbDataReader row) =>
+        Text(row, 1) switch
+        {
+            _ when row.GetString(0).Equals(RunInfo.Rejected, StringComparison.OrdinalIgnoreCase) => null,
+            Contracts.ReasonCode.DeadlineExceeded => LimitDetails.Deadline(sql.ReadTime(row, 5)),
+            Contracts.ReasonCode.LockTimeout => LimitDetails.RunHold,
+            _ => null,
         };
 
     /// <summary>Returns the run or its rejection. A rejection counts only if it is later than <paramref name="refusedAt"/>.</summary>

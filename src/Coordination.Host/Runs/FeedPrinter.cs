@@ -101,7 +101,7 @@ internal sealed class FeedPrinter(Guid watched, Action<string> print, bool textO
             { Kind: FeedEventKind.Question, BallotId: { } ballot } =>
                 $"waits for a decision (`{RunPrinter.BallotCommand(ballot)}`) {item.Text}",
             { Kind: FeedEventKind.Question } => $"asks '{item.QuestionId}': {item.Text}",
-            { Kind: FeedEventKind.Gap } => $"part of the feed is missing ({item.Reason})",
+            { Kind: FeedEventKind.Gap } => $"part of the feed is missing ({item.Reason}) {item.Text}",
             _ => item.Status
                 + (item.Reason is null ? "" : $", {item.Reason}")
                 + (item.Kind is FeedEventKind.Run && item.RunId != watched ? $" (run {item.RunId})" : ""),

@@ -129,7 +129,7 @@ internal sealed partial class RunTurn
         else if (MayRetry(At(id), failureClass))
             RetryLater(id, StepStatus.RetryWait, PolicyOf(id), reason, detail, incidentId, retryAfterMs ?? BeforeLast(id));
         else
-            Fail(id, reason, detail, incidentId);
+            Fail(id, reason, WithLimits(id, failureClass, detail), incidentId);
         Advance();
     }
 

@@ -41,11 +41,14 @@ internal sealed partial class RunTurn
         if ((stepId is null ? run.Locks?.Hold : run.Find(stepId)?.Locks) is not { GrantedAt: not null } hold || hold.Undo != key.Undo)
             return;
         var names = Text.Bounded(LockNames.Describe(hold.Names), 300);
+        var holdMs = stepId is null ? run.Plan.HoldMs : plan[stepId].HoldMs;
+        var own = holdMs is { } ms ? TimeSpan.FromMilliseconds(ms) : context.Limits.DefaultHold;
+        var limit = LimitDetails.Hold(hold.IsInherited ? null : own, isOfRun: stepId is null);
         var detail =
             by is not null ? $"{by} released {names}"
             : context.HoldLimit.IsHeldByBudget
-                ? $"the hold limit of {names} has passed, and another run waits: raise the budget that held the work"
-            : $"the hold limit of {names} has passed: raise holdMs, or do less under the lock";
+                ? $"the hold limit of {names} has passed ({limit}), and another run waits: raise the budget that held the work"
+            : $"the hold limit of {names} has passed ({limit}): raise it, or do less under the lock";
         Record(HistoryEvents.LockRevoked, stepId, data: [("locks", Listed(hold)), ("by", by), ("detail", detail)]);
         if (stepId is null)
             RevokeFromRun();

@@ -25,7 +25,7 @@ internal sealed partial class RunTurn
         }
         else if (carried is null && (isHold ? step.ReplayHolds ?? 0 : step.Questions) >= context.Limits.MaxQuestions)
         {
-            Fail(step.Id, ReasonCode.LivelockStopped, $"asked more than {context.Limits.MaxQuestions} questions", incidentId: null);
+            Fail(step.Id, ReasonCode.LivelockStopped, LimitDetails.Questions(context.Limits.MaxQuestions), incidentId: null);
         }
         else if (carried is null && DefaultProblem(question) is { } problem)
         {

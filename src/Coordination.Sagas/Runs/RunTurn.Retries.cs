@@ -13,6 +13,23 @@ internal sealed partial class RunTurn
         return IsRetryable(failureClass) && (step.Failures + 1 < PolicyOf(step.Id).MaxAttempts || (mandatory && IsPivotPassed()));
     }
 
+    /// <summary>Adds the limits that made a retryable failure final to its detail.</summary>
+    private string? WithLimits(string id, string failureClass, string? detail)
+    {
+        if (failureClass == FailureClass.Timeout)
+        {
+            // The run's deadline shortens the timeout of its last attempts.
+            var limit =
+                context.Now >= run.DeadlineAt
+                    ? LimitDetails.Deadline(run.DeadlineAt)
+                    : LimitDetails.Timeout(TimeoutOf(plan[id].TimeoutMs), plan[id].TimeoutMs is not null);
+            detail = LimitDetails.After(detail, limit);
+        }
+        return IsRetryable(failureClass)
+            ? LimitDetails.After(detail, LimitDetails.Attempts(PolicyOf(id).MaxAttempts, plan[id].Retry is not null))
+            : detail;
+    }
+
     /// <summary>Delays the last attempt, because quick retries would all hit the same outage. It does not apply if the plan has a retry policy.</summary>
     private long? BeforeLast(string id) =>
         plan[id].Retry is null && At(id).Failures + 2 == context.Limits.DefaultRetry.MaxAttempts

@@ -181,7 +181,12 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
                 ApplyDefault(At(due.StepId!));
                 break;
             case RunTimerKind.Question:
-                Fail(due.StepId!, ReasonCode.DeadlineExceeded, "the question was not answered in time", incidentId: null);
+                Fail(
+                    due.StepId!,
+                    ReasonCode.DeadlineExceeded,
+                    LimitDetails.Unanswered(At(due.StepId!).Question?.DeadlineMs),
+                    incidentId: null
+                );
                 Advance();
                 break;
         }

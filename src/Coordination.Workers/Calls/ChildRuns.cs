@@ -23,7 +23,7 @@ internal sealed class ChildRuns(RunClient runs, StepCaller step, CallSettings se
             end = IsAllowed(end) ? await EndAsync(name, plan, allowed: true, scheduler, either.Token) : end;
         }
 
-        return end is { Status: "completed", ErasedAt: null } ? end : throw new RunFailure(name, end);
+        return end is { Status: "completed", ErasedAt: null } ? end : throw new RunFailure(name, end.AsStored());
     }
 
     private static IEnumerable<Guid> IdsOf(StepCaller step, CallSettings settings, string name)

@@ -28,6 +28,7 @@ internal sealed partial class EffectSession
         mailbox = new Mailbox(settings, journal, Suspension);
         Failures = new StepFailures(journal);
         Swallowed = new SwallowedFailures(Failures);
+        CutOffLoops = new CutOffLoops(Failures);
         Models = new ModelSpending(settings, journal, Failures);
         ledger = new EffectLedger(settings, journal, Failures);
         ModelKeys = new ModelKeys(ledger, (hash, ordinal) => KeyOf("model@1", [hash, $"{ordinal}"]))
@@ -43,6 +44,8 @@ internal sealed partial class EffectSession
     public Suspension Suspension { get; }
 
     public SwallowedFailures Swallowed { get; }
+
+    public CutOffLoops CutOffLoops { get; }
 
     /// <summary>The scheduler's lock guards it.</summary>
     public RepeatedCalls RepeatedCalls => field ??= new RepeatedCalls(this, Scheduler.History);

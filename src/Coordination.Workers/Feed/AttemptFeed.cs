@@ -98,6 +98,7 @@ internal sealed class AttemptFeed(StepClaim claim, FeedWriter writer)
             {
                 isQueued = false;
                 texts!.TakeChanges(changes, isComplete);
+                changes.FindAll(change => change.Type == TextTypes.Dropped).ForEach(change => writer.ReportDropped(claim, change));
                 changes.AddRange(isClosed ? [new TextChange(TextTypes.Close)] : []);
             }
 

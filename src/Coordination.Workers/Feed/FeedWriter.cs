@@ -135,6 +135,17 @@ internal sealed partial class FeedWriter(IUnitOfWorkFactory units, TimeProvider 
         return isAllWritten;
     }
 
+    public void ReportDropped(StepClaim claim, TextChange gap)
+    {
+        var limit = gap.Name is null
+            ? LimitDetails.Texts
+            : $"more than {StepTexts.MaxTextLength} characters in one text or {StepTexts.MaxTotalLength} in all, which are fixed limits";
+        LogDropped(claim.Command.StepId, claim.Command.RunId, limit);
+    }
+
+    [LoggerMessage(7703, LogLevel.Warning, "Step {StepId} of run {RunId} published {Limit}. Its feed omits the rest")]
+    private partial void LogDropped(string stepId, Guid runId, string limit);
+
     [LoggerMessage(7701, LogLevel.Warning, "Published text could not be stored; the worker keeps trying while its steps run")]
     private partial void LogFailed(Exception error);
 

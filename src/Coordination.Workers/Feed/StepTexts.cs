@@ -5,7 +5,7 @@ internal sealed class StepTexts
 {
     public const int MaxTextLength = 256 * 1024;
     public const int MaxTotalLength = 1024 * 1024;
-    public const int MaxTexts = 100;
+    public const int MaxTexts = LimitDetails.MaxTexts;
     public const int MaxNameLength = 100;
 
     private readonly OrderedDictionary<string, PublishedText> texts = new(StringComparer.Ordinal);

@@ -39,6 +39,7 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
     protected override async ValueTask<object?> InvokeCoreAsync(AIFunctionArguments arguments, CancellationToken cancellationToken)
     {
         var call = FunctionInvokingChatClient.CurrentContext;
+        session.CutOffLoops.NoteCall(call);
         session.Suspension.ThrowIfRaised();
         session.Swallowed.ThrowIfEarlierInTurn();
         try

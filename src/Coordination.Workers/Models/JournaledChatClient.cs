@@ -34,6 +34,8 @@ internal sealed class JournaledChatClient(IChatClient inner, EffectSession sessi
         CancellationToken cancellationToken
     )
     {
+        session.CutOffLoops.NoteRequest(prompt, options);
+
         // Ask<T> applies the client's check together with its own.
         if (InnerClient.GetService<CheckedChatClient>() is not null && AnswerCheck.Current(this) is null)
         {

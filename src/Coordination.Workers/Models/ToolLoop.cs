@@ -42,6 +42,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
     protected override async ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
     {
+        session.CutOffLoops.NoteCall(context);
         var repetition = 0;
         if (context.Function is AwaitsApproval awaiting)
         {

@@ -156,7 +156,7 @@ public abstract class MessageContract(bool onServers)
             async (context, token) =>
             {
                 started.TrySetResult(context.RunId);
-                var heard = await ListenAsync(context, token);
+                var heard = (await context.ReceiveAsync<string>("note", Long, token))!.Payload;
                 return (await fleet.Runs.SendAsync(context.RootRunId, "chat", heard, cancellationToken: token)).Id;
             }
         );
@@ -174,10 +174,9 @@ public abstract class MessageContract(bool onServers)
         );
 
         var (runs, runId, cancellationToken) = (fleet.Runs, await started.Task.WaitAsync(Patience, Token), Token);
-        await runs.SendAsync(runId, "chat", "Hello", id: "greeting", cancellationToken);
-        await fleet.SendAsync(runId, "end");
+        await runs.SendAsync(runId, "note", "Use euros", id: "currency", cancellationToken);
 
-        (await fleet.OutputAsync(run)).ShouldBe("Hello True");
+        (await fleet.OutputAsync(run)).ShouldBe("Use euros True");
     }
 
     private static async Task<MessageRefusal> RefusalAsync(Task sending) => (await Should.ThrowAsync<RunMessageException>(sending)).Cause;

@@ -38,5 +38,5 @@ internal static class Watching
 
     /// <summary>One line for each event.</summary>
     public static string[] Lines(this IEnumerable<FeedEvent> events) =>
-        [.. events.Select(one => $"{one.Kind} {one.Text ?? one.Status ?? one.Reason}")];
+        [.. events.Select(one => $"{one.Kind} {(one.Kind == FeedEventKind.Gap ? one.Reason : one.Text ?? one.Status ?? one.Reason)}")];
 }

@@ -16,15 +16,15 @@ public sealed class An_agent_that_receives_messages
     {
         var cancellationToken = Token;
         var context = new TestAgentContext();
-        context.Send("chat", "Hello");
-        context.Send("chat", "Are you there?", after: TimeSpan.FromMinutes(5));
-        context.Send("chat", "Too late", id: "late", after: TimeSpan.FromDays(1));
+        context.Send("note", "Use euros");
+        context.Send("note", "Add the tax", after: TimeSpan.FromMinutes(5));
+        context.Send("note", "Too late", id: "late", after: TimeSpan.FromDays(1));
         var heard = new List<string>();
 
-        while (await context.ReceiveAsync<string>("chat", TimeSpan.FromHours(1), cancellationToken) is { } message)
+        while (await context.ReceiveAsync<string>("note", TimeSpan.FromHours(1), cancellationToken) is { } message)
             heard.Add(message.Payload);
 
-        heard.ShouldBe(["Hello", "Are you there?"]);
+        heard.ShouldBe(["Use euros", "Add the tax"]);
         context.UnreadMessages.ShouldBe(["late"]);
         context.Slept.TotalMinutes.ShouldBe(65, tolerance: 1);
         context.RootRunId.ShouldBe(context.RunId);

@@ -268,7 +268,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                     name,
                     at,
                     size.Add(await WholeAsync(id, plan, $"plan of child run '{name}'", cancellationToken)),
-                    end is { IsTerminal: true } ? size.Add(JsonSerializer.Serialize(end, RecordingFile.Json)) : null
+                    end is { IsTerminal: true } ? size.Add(JsonSerializer.Serialize(end.AsStored(), RecordingFile.Json)) : null
                 )
             );
         }

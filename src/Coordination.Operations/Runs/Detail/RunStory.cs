@@ -35,7 +35,8 @@ internal static class RunStory
             "partial" => $"Partially completed after {lasted}: {done} of {Steps(all)} done{because}{tail}.",
             "failed" => $"Failed after {lasted}{because}{tail}.",
             "cancelled" => $"Cancelled after {lasted}{tail}.",
-            "expired" => $"Its deadline passed after {lasted}, with {done + undone} of {Steps(all)} done{tail}.",
+            "expired" =>
+                $"Its deadline passed after {lasted}, with {done + undone} of {Steps(all)} done{tail}. The limit is {LimitDetails.DeadlineSetting}.",
             "cancelling" => $"Being cancelled{Waiting(run, ballots, rows)}.",
             "compensating" => $"Being compensated{because}{Waiting(run, ballots, rows)}.",
             _ when stuck is not null => $"Stuck: {stuck}.",
@@ -77,7 +78,7 @@ internal static class RunStory
             ({ } step, _) when Decided(run[step], ballots) is { } decided => $" at '{step}': {decided}",
             ({ } step, { } reason) => $" at '{step}': {reason}",
             (null, ReasonCode.LockTimeout) =>
-                $": {ReasonCode.LockTimeout}, because the hold limit of its locks passed or an operator released them",
+                $": {ReasonCode.LockTimeout}, because the hold limit of its locks ({LimitDetails.RunHoldSetting}) passed or an operator released them",
             (null, { } reason) => $": {reason}",
             _ => "",
         };
