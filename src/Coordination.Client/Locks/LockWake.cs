@@ -8,13 +8,13 @@ internal static class LockWake
 {
     public const string Kind = "lock";
 
-    public static OutgoingMessage Of(EnvelopeFactory envelopes, Guid runId, string tenant) =>
+    public static OutgoingMessage Of(EnvelopeFactory envelopes, Guid runId, string tenant, string kind = Kind) =>
         ContractOutgoing.To(
             Wire.RunsEndpoint,
             new RunTimerDue
             {
                 RunId = runId,
-                Kind = Kind,
+                Kind = kind,
                 Attempt = 0,
             },
             envelopes.Root(runId, tenant) with

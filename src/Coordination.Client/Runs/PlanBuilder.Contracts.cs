@@ -69,6 +69,23 @@ public sealed partial class PlanBuilder
         return plan;
     }
 
+    /// <summary>Builds the plan of a run that is submitted by a contract.</summary>
+    internal static RunPlan OneStep<TInput, TOutput>(AgentContract<TInput, TOutput> agent, TInput input, Action<PlanBuilder>? plan)
+    {
+        var builder = Of(agent, input);
+        plan?.Invoke(builder);
+        var built = builder.Build();
+        if (built.Steps.Count > 1)
+        {
+            throw new ArgumentException(
+                "A run that is submitted by a contract has one step. For several, build the plan with Plan.Named and AddStep, and submit that.",
+                nameof(plan)
+            );
+        }
+
+        return built;
+    }
+
     private StepHandle<TOutput> Add<TInput, TOutput>(
         string id,
         AgentContract<TInput, TOutput> agent,

@@ -22,17 +22,7 @@ public sealed partial class RunClient
         CancellationToken cancellationToken = default
     )
     {
-        var builder = PlanBuilder.Of(agent, input);
-        plan?.Invoke(builder);
-        var built = builder.Build();
-        if (built.Steps.Count > 1)
-        {
-            throw new ArgumentException(
-                "A run that is submitted by a contract has one step. For several, build the plan with Plan.Named and AddStep, and submit that.",
-                nameof(plan)
-            );
-        }
-
+        var built = PlanBuilder.OneStep(agent, input, plan);
         return new(await SubmitAsync(built, options, cancellationToken).ConfigureAwait(false));
     }
 

@@ -90,6 +90,37 @@ internal sealed class RunSubmissions(
         return run.RunId;
     }
 
+    /// <summary>Stores a turn and its submission in one commit, unless the conversation already has the message. Returns the turn's run.</summary>
+    public async Task<Guid> SubmitTurnAsync(NewTurn turn, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
+    {
+        var (submission, envelope) = Prepare(plan, options with { RunId = turn.RunId, Tenant = turn.To.Tenant, Detached = true });
+        await CurrentStep.FlushAsync();
+        await using var work = units.Create();
+        var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);
+        if (sent.Outcome != SentTurn.Stored)
+        {
+            return ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
+        }
+
+        foreach (var insertion in BodyStore.Insertions(work.Dialect, turn.RunId, submission.Bodies, isPayload: true))
+        {
+            work.Execute(insertion);
+        }
+
+        RunCommands.Send(
+            work,
+            submission.Message with
+            {
+                Labels = [$"{ConversationRules.Label}={sent.ConversationId}", .. sent.Labels],
+            },
+            envelope
+        );
+        await work.CommitAsync(cancellationToken);
+        Recent.Add(turn.RunId);
+        Failpoint.Hit(Failpoints.Accepted);
+        return turn.RunId;
+    }
+
     private (LightSubmission Submission, Envelope Envelope) Prepare(RunPlan plan, SubmitOptions? options)
     {
         Check(plan);

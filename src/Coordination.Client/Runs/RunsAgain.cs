@@ -52,6 +52,11 @@ internal sealed class RunsAgain(IUnitOfWorkFactory units, EnvelopeFactory envelo
                 FairnessKey = run.FairnessKey,
             }
         );
+        if (TurnContract.IsIn(submission.Message.Plan))
+        {
+            throw new ArgumentException(ConversationRules.NoRerun(runId), nameof(runId));
+        }
+
         await bodies.StoreAsync(again, submission.Bodies, isPayload: true, cancellationToken);
         // With this lock, a simultaneous erasure has either committed, or will find the new run.
         await work.QueryAsync($"SELECT 1 FROM coordination.run WHERE run_id = {runId} {Sql.ForShare}", _ => 1, cancellationToken);

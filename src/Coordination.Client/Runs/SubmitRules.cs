@@ -19,6 +19,28 @@ internal static class SubmitRules
         }
     }
 
+    /// <exception cref="ArgumentException">An option is invalid, or does not apply to a turn of a conversation.</exception>
+    public static void CheckTurn(SubmitOptions? options, string tenant)
+    {
+        Check(options);
+        var fault = options switch
+        {
+            { RunId: not null } or { IdempotencyKey: not null } or { BusinessScope: not null } =>
+                "A turn cannot have a RunId, an IdempotencyKey or a BusinessScope: its message id identifies it.",
+            { StartAt: not null } or { Deadline: not null } =>
+                "A turn cannot have a StartAt or a Deadline: it starts when the previous turn has ended. Limit its duration in the conversation's plan.",
+            { Tenant: { } other } when other != tenant =>
+                $"The conversation belongs to tenant '{tenant}'. Pass another tenant to Conversation.",
+            { Labels: { } labels } when labels.Any(label => label.Key == ConversationRules.Label) =>
+                $"The label '{ConversationRules.Label}' is reserved for the conversation's id. Use another key.",
+            _ => null,
+        };
+        if (fault is not null)
+        {
+            throw new ArgumentException(fault, nameof(options));
+        }
+    }
+
     /// <summary>
     /// Returns the run id of a key. Stored runs depend on this formula, so it never changes. It includes the team, because a team cannot read another team's run, and
     /// omits the requester, whose default is the program's name.

@@ -31,6 +31,8 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         var id = run.RunId;
         if (run.ErasedAt is { } erasedAt)
             return new ActLook($"{run.Name} {id}", $"/runs/{id}", "") { RunId = id, Refusal = ErasureTime.NoRerun(id, erasedAt) };
+        if (await IsTurnAsync(id, cancellationToken))
+            return new ActLook($"{run.Name} {id}", $"/runs/{id}", "") { RunId = id, Refusal = ConversationRules.NoRerun(id) };
         if (request.Parameters.FromStep is { } step)
         {
             return await fromStep.LookAsync(run, request.Parameters, viewer, cancellationToken) with
@@ -84,6 +86,14 @@ internal sealed class RunAgainAct(Reads reads, RunClient runs) : OperationAct
         await runs.SubmitAgainAsync(work, rerun, run.Tenant, cancellationToken);
         return $"{As}{rerun.Message.RunId}";
     }
+
+    private async Task<bool> IsTurnAsync(Guid id, CancellationToken cancellationToken) =>
+        await reads.QueryAsync(
+            $"SELECT contract FROM coordination.coord_v1_plan_steps WHERE run_id = {id} AND position = 0",
+            row => TurnContract.IsTurn(row.TextOrNull("contract")),
+            cancellationToken
+        )
+            is [true];
 
     /// <summary>Returns the parent run, and the uncompensated work: steps, and calls that their target would treat as new.</summary>
     private async Task<(Guid? Caller, IReadOnlyList<string> Left)> LeftAsync(Guid id, CancellationToken cancellationToken)

@@ -46,7 +46,7 @@ internal sealed class UsageRules(IReadOnlyDictionary<string, Declarations> decla
         if (AgentOf(run, attempt.StepId, attempt.Compensating) is not { } agent)
             yield break;
         yield return new Use(new UsageKey(UsageKinds.Agent, agent, agent, "", run.Subject), attempt.At);
-        var named = attempt.Compensating ? null : run.Steps[attempt.StepId].Contract;
+        var named = attempt.Compensating ? null : TurnContract.Unmark(run.Steps[attempt.StepId].Contract);
         if ((named ?? (declared.GetValueOrDefault(agent)?.Contracts is [var only] ? only : null)) is { } contract)
             yield return new Use(new UsageKey(UsageKinds.Contract, contract, agent, "", run.Subject), attempt.At);
     }

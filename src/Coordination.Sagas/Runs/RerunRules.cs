@@ -67,7 +67,8 @@ internal static class RerunRules
     }
 
     private static string? SourceFault(RerunSource source, Team? team) =>
-        source.Run is { IsTerminal: false } run
+        TurnContract.IsIn(source.Run.Plan) ? ConversationRules.NoRerun(source.Run.RunId)
+        : source.Run is { IsTerminal: false } run
             ? $"Run {run.RunId} is {RunJson.NameOf(run.Status)} and has not ended. Wait for it, or cancel it."
         : source.Run.IsActive ? $"Run {source.Run.RunId} is still being compensated. Try again when that has ended."
         // A parent can compensate its child later, and a team must not restart a plan that another team's step has written.

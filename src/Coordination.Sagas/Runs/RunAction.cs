@@ -140,6 +140,9 @@ public sealed record RunContext(DateTimeOffset Now, double Jitter, RunLimits Lim
     /// <summary>An upper bound on the run's deadline, regardless of its plan.</summary>
     internal DateTimeOffset? Latest { get; init; }
 
+    /// <summary>Whether the run is a turn that must wait for earlier turns of its conversation.</summary>
+    internal bool IsQueued { get; init; }
+
     /// <summary>Whether the timer message is not the run's own timer, which is still pending.</summary>
     internal bool IsNotDue { get; init; }
 

@@ -14,6 +14,9 @@ internal abstract record SubmissionVerdict
     {
         /// <summary>What in the plan cannot resolve; null if nothing is known to be wrong.</summary>
         public string? Warning { get; init; }
+
+        /// <summary>Whether the run is a turn that must wait for earlier turns of its conversation.</summary>
+        public bool IsQueued { get; init; }
     }
 
     /// <summary>An unfinished run has the same business scope, and the submitter shares its result.</summary>

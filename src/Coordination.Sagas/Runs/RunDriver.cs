@@ -63,7 +63,13 @@ public sealed class RunDriver
         var (submission, delivery) = (context.Message, RunDelivery.Of(context));
         var (work, cause, team, _) = delivery;
         using var span = SagaSpan.Start(Wire.RunsEndpoint, submission, cause, own: null, ("coordination.run_id", submission.RunId));
-        var verdict = await admission.CheckAsync(submission, delivery);
+        var isTurn = TurnContract.IsIn(submission.Plan);
+        var verdict = await admission.CheckAsync(
+            isTurn ? submission with { Plan = TurnContract.Unmarked(submission.Plan) } : submission,
+            delivery
+        );
+        if (isTurn)
+            verdict = await ConversationTurns.AdmitAsync(submission, verdict, mail, delivery);
         context.Saga.IsNothing = verdict is not SubmissionVerdict.Start;
         switch (verdict)
         {
@@ -346,6 +352,7 @@ public sealed class RunDriver
                 Outer = parent?.Holder,
                 Submitter = team?.Login,
                 Warning = start.Warning,
+                IsQueued = start.IsQueued,
             },
             before: null,
             isLockWake: false,

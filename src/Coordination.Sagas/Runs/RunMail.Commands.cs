@@ -77,7 +77,7 @@ internal sealed partial class RunMail
             StepId = undo.StepId,
             Attempt = undo.Attempt,
             AgentType = plan.AgentType,
-            Contract = plan.AgentType == step.AgentType ? run[undo.StepId].Contract ?? step.Contract : null,
+            Contract = plan.AgentType == step.AgentType ? TurnContract.Unmark(run[undo.StepId].Contract ?? step.Contract) : null,
             Input = plan.Input ?? OwnInput(run, step),
             Output = run[undo.StepId].Output!.Value,
             TimeoutMs = Milliseconds(undo.Timeout),

@@ -216,6 +216,10 @@ internal sealed partial class RunMail(EnvelopeFactory envelopes, RunLimits limit
     /// <summary>Tells a run that it is next for a lock.</summary>
     public void WakeForLocks(IUnitOfWork work, Guid runId, string tenant) => work.Send(LockWake.Of(envelopes, runId, tenant));
 
+    /// <summary>Tells a run that the earlier turns of its conversation have ended.</summary>
+    public void WakeTurn(IUnitOfWork work, Guid runId, string tenant) =>
+        work.Send(LockWake.Of(envelopes, runId, tenant, ConversationTurns.WakeKind));
+
     private void CompensateChild(IUnitOfWork work, RunSaga saga, RunState run, RunAction.CompensateChild undo, Envelope cause)
     {
         var why = run switch

@@ -60,7 +60,9 @@ public static class RunRules
         );
         turn.Reuse(rerun?.Reused ?? []);
         turn.Publish(new RunAccepted { RunId = submission.RunId, DeadlineMs = (long)deadline.TotalMilliseconds });
-        if (startAt > context.Now)
+        if (context.IsQueued)
+            turn.WaitForEarlierTurns();
+        else if (startAt > context.Now)
             turn.WaitForStart(startAt);
         else
             turn.Advance();
@@ -128,6 +130,9 @@ public static class RunRules
                 break;
             case RunTimerDue { Kind: ReplayPause.NoticeKind } notice:
                 turn.ChildHeld(notice);
+                break;
+            case RunTimerDue { Kind: ConversationTurns.WakeKind }:
+                turn.EarlierTurnsEnded();
                 break;
             case RunTimerDue due:
                 turn.TimerDue(due);

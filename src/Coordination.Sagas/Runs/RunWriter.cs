@@ -73,6 +73,8 @@ internal sealed class RunWriter(
                 : null;
             if (before is not null)
                 LogEnd(next);
+            if (TurnContract.IsIn(next.Plan))
+                await ConversationTurns.RunEndedAsync(next, mail, delivery);
             await NotifyEndAsync(next.RunId, ParentOf(saga), delivery);
         }
         work.OnCommitted(() => Failpoint.Hit(Failpoints.SagaCommitted));

@@ -5,11 +5,12 @@ namespace Coordination.Sagas.Runs;
 
 /// <summary>
 /// Watches the steps that wait for a message, a child run or the end of a sleep, so that waiting costs no poll and no replay. It repeats lost wake-ups, and has a run
-/// poll an attempt that has ended since its suspension, in case the result was lost. Any number of hosts can run it.
+/// poll an attempt that has ended since its suspension, in case the result was lost. It also repairs conversations. Any number of hosts can run it.
 /// </summary>
 internal sealed partial class WaitSweep(
     IUnitOfWorkFactory units,
     ITimers timers,
+    EnvelopeFactory envelopes,
     EndsHere ends,
     TimeSpan interval,
     TimeProvider time,
@@ -17,6 +18,7 @@ internal sealed partial class WaitSweep(
 ) : PeriodicService(interval, time)
 {
     private readonly SuspendedClaims claims = new(units);
+    private readonly ConversationRepair conversations = new(units, envelopes);
     private readonly TimeSpan untilNextPass = interval;
 
     // Hosts that restart more often than the interval must make passes too.
@@ -33,6 +35,12 @@ internal sealed partial class WaitSweep(
 
     /// <summary>Makes one pass.</summary>
     public async Task SweepAsync(CancellationToken cancellationToken)
+    {
+        await SweepClaimsAsync(cancellationToken);
+        await conversations.RunAsync(cancellationToken);
+    }
+
+    private async Task SweepClaimsAsync(CancellationToken cancellationToken)
     {
         // A host that only orchestrates runs need not have the workers' tables.
         if (await units.QueryAsync(units.Dialect.TableExists("effect_journal"), _ => true, cancellationToken) is [])

@@ -10,6 +10,8 @@ internal static class StoredColumns
         ballot_record: line
         ballot_rejection: problems
         budget: changed_by
+        conversation: key state labels
+        conversation_turn: message_id added state input reply
         dead_letter: detail body meta failures settled_because error
         effect: scope args_hash
         effect_journal: tool args_hash args result detail
@@ -80,6 +82,8 @@ internal static class StoredColumns
         budget_wait: step_id budget_id agent_type unpriced_model
         contract_deprecation: agent_type contract successor announced
         contract_schema: agent_type contract hash input_schema output_schema build
+        conversation: tenant team agent_type
+        conversation_turn: status
         dead_letter: direction endpoint reason message_type destination content_type settled_by state alike written_by
         decision_use: effect_key step_id
         effect: tenant effect_key step_id tool class status

@@ -14,6 +14,7 @@ internal static class Features
         ["bodies"] = "stored_body read_body store_body coord_v1_bodies monitor_journal_body",
         ["budgets"] = "budget* *spend* charge cost_of_run model_price* run_chain run_cost coord_v1_run_costs",
         ["claims"] = "step_claim coord_v1_agent_work coord_v1_claims coord_v1_waits",
+        ["conversations"] = "conversation*",
         ["dead-letters"] = "*dead_letter* own_submission_letter",
         ["effects"] = "effect* decision_use *retry_budget coord_v1_effects coord_v1_journal",
         ["erasure"] = "*erasure*",

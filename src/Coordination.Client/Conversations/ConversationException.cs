@@ -1,0 +1,25 @@
+namespace Coordination.Workers;
+
+/// <summary>Why a conversation refused a message.</summary>
+public enum ConversationRefusal
+{
+    /// <summary>The conversation has 100 turns that have not ended. Send the message again later.</summary>
+    Backlog,
+
+    /// <summary>The conversation has a message with this id and another input.</summary>
+    IdConflict,
+
+    /// <summary>The conversation would have more than 7 different labels.</summary>
+    TooManyLabels,
+}
+
+/// <summary>A conversation refused a message, and nothing was stored.</summary>
+public sealed class ConversationException : InvalidOperationException
+{
+    /// <summary>Creates the exception, for example in a fake of your own.</summary>
+    public ConversationException(ConversationRefusal cause, string message)
+        : base(message) => Cause = cause;
+
+    /// <summary>Why the message was refused.</summary>
+    public ConversationRefusal Cause { get; }
+}

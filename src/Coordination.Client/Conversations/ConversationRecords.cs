@@ -1,0 +1,44 @@
+namespace Coordination.Client;
+
+/// <summary>Identifies a conversation among those of the caller's team.</summary>
+internal sealed record ConversationKey(string Tenant, string AgentType, string Key);
+
+/// <summary>A message on its way into a conversation. The input is JSON, and a label is <c>key=value</c>.</summary>
+internal sealed record NewTurn(ConversationKey To, string MessageId, Guid RunId, string Input, IReadOnlyList<string> Labels);
+
+/// <summary>What became of a message. The outcomes are those of the database function <c>conversation_send</c>.</summary>
+internal sealed record SentTurn(string Outcome, Guid? ConversationId, Guid? RunId, IReadOnlyList<string> Labels)
+{
+    public const string Stored = "stored";
+    public const string Repeat = "repeat";
+    public const string IdConflict = "id-conflict";
+    public const string Backlog = "backlog";
+    public const string TooManyLabels = "too-many-labels";
+    public const string OtherTenant = "other-tenant";
+}
+
+/// <summary>What a turn begins with. The parts of the history are JSON arrays, oldest first.</summary>
+internal sealed record TurnStart(Guid ConversationId, string Key, int Number, IReadOnlyList<string> Parts, string? State)
+{
+    /// <summary>Whether this turn or a later one has replaced the state. Only the latest state is kept.</summary>
+    public bool StateIsGone { get; init; }
+}
+
+/// <summary>The changes that an attempt proposes.</summary>
+/// <param name="Added">A JSON array of messages; null for none.</param>
+/// <param name="Replaces">Whether these messages replace the history instead of extending it.</param>
+/// <param name="State">The new state as JSON; null if it is unchanged.</param>
+internal sealed record TurnChanges(string? Added, bool Replaces, string? State);
+
+/// <summary>A turn with its input and reply as JSON, without body references.</summary>
+internal sealed record StoredTurn(
+    Guid ConversationId,
+    int Number,
+    Guid RunId,
+    string MessageId,
+    TurnStatus Status,
+    string Input,
+    string? Reply,
+    DateTimeOffset SentAt,
+    DateTimeOffset? EndedAt
+);

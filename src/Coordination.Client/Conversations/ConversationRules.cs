@@ -1,0 +1,84 @@
+using System.Text;
+
+namespace Coordination.Client;
+
+/// <summary>The limits of conversations, and the texts of refusals. The database functions have the same limits. Pure.</summary>
+internal static class ConversationRules
+{
+    /// <summary>The key of the label that gives each turn's run the id of its conversation.</summary>
+    public const string Label = "conversation";
+
+    public const int MaxInputBytes = 1024 * 1024;
+    public const int MaxHistoryBytes = 8 * 1024 * 1024;
+    public const int MaxStateBytes = 32 * 1024;
+    public const int MaxOpenTurns = 100;
+    public const int MaxPage = 1_000;
+
+    /// <summary>A submission has room for one more, which is <see cref="Label"/>.</summary>
+    public const int MaxLabels = 7;
+    private const int MaxNameLength = 200;
+
+    /// <summary>Checks a key or a message id. The error never repeats the value, which may be personal data.</summary>
+    public static void CheckName(string value, string parameter)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(value, parameter);
+        if (value.Length > MaxNameLength || value.Any(char.IsControl) || Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)) != value)
+        {
+            throw new ArgumentException(
+                $"The value must have 1 to {MaxNameLength} valid Unicode characters, and no control characters.",
+                parameter
+            );
+        }
+    }
+
+    public static void CheckInput(string input)
+    {
+        if (BytesOf(input) is > MaxInputBytes and var bytes)
+        {
+            throw new ArgumentException(
+                $"The message has {bytes:N0} bytes as JSON, and {MaxInputBytes:N0} are allowed. Store the content elsewhere and send a reference.",
+                nameof(input)
+            );
+        }
+    }
+
+    /// <summary>Returns why the changes cannot be stored; null if they can.</summary>
+    public static string? ProblemWith(TurnStart start, TurnChanges changes)
+    {
+        var history = BytesOf(changes.Added) + (changes.Replaces ? 0 : start.Parts.Sum(BytesOf));
+        var state = BytesOf(changes.State);
+        return history > MaxHistoryBytes
+                ? $"The conversation's history would have {history:N0} bytes, and {MaxHistoryBytes:N0} (8 MB) are allowed. Remove or summarize old messages."
+            : state > MaxStateBytes
+                ? $"The conversation's state would have {state:N0} bytes, and {MaxStateBytes:N0} (32 KB) are allowed. Store large values elsewhere."
+            : null;
+    }
+
+    /// <summary>Returns the refusal that a result stands for, or null if the conversation has the message.</summary>
+    public static Exception? Refusal(NewTurn turn, SentTurn sent) =>
+        sent.Outcome switch
+        {
+            SentTurn.Stored or SentTurn.Repeat => null,
+            SentTurn.IdConflict => new ConversationException(
+                ConversationRefusal.IdConflict,
+                $"The message id belongs to run {sent.RunId}, which has another input. Use a new id for a new message."
+            ),
+            SentTurn.Backlog => new ConversationException(
+                ConversationRefusal.Backlog,
+                $"The conversation has {MaxOpenTurns} turns that have not ended, which is the limit. Send the message again when one has ended."
+            ),
+            SentTurn.TooManyLabels => new ConversationException(
+                ConversationRefusal.TooManyLabels,
+                $"A conversation keeps the labels of all its messages, and can have {MaxLabels}. Send the message without new labels."
+            ),
+            SentTurn.OtherTenant => new InvalidOperationException(
+                $"This team does not belong to tenant '{turn.To.Tenant}'. Pass its tenant to Conversation."
+            ),
+            _ => new InvalidOperationException($"The conversation refused the message: {sent.Outcome}."),
+        };
+
+    public static string NoRerun(Guid runId) =>
+        $"Run {runId} is a turn of a conversation, and cannot be run again. Send its message again with a new id.";
+
+    private static long BytesOf(string? json) => Encoding.UTF8.GetByteCount(json ?? "");
+}

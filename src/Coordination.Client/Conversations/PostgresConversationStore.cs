@@ -1,0 +1,42 @@
+using Coordination.Persistence;
+
+namespace Coordination.Client;
+
+/// <summary>Calls functions that check the login and apply the rules, because teams have no right to the tables.</summary>
+internal sealed class PostgresConversationStore : ConversationStore
+{
+    public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
+    {
+        var results = await work.QueryAsync(
+            $"SELECT * FROM coordination.conversation_send({Arguments(turn.To)}, {turn.MessageId}, {turn.RunId}, {turn.Input}, {turn.Labels})",
+            row => new SentTurn(row.Text("outcome"), row.IdOrNull("of_conversation"), row.IdOrNull("of_run"), row.Texts("all_labels")),
+            cancellationToken
+        );
+        return results[0];
+    }
+
+    public override async Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken)
+    {
+        var runs = await work.QueryAsync(
+            $"SELECT run_id FROM coordination.conversation_delete({Arguments(key)})",
+            row => row.IdOrNull("run_id"),
+            cancellationToken
+        );
+        return runs.Count == 0 ? null : [.. runs.OfType<Guid>()];
+    }
+
+    public override Statement Propose(SqlDialect sql, StepClaim claim, TurnChanges changes) =>
+        sql.Statement(
+            $"SELECT coordination.conversation_propose({Arguments(claim.Command)}, {changes.Added}, {changes.Replaces}, {changes.State})"
+        );
+
+    protected override Sql Read(ConversationKey key, int after, int before, int limit, bool newest) =>
+        $"SELECT * FROM coordination.conversation_read({Arguments(key)}, {after}, {before}, {limit}, {newest})";
+
+    protected override Sql Load(StepCommand command) =>
+        $"SELECT *, FALSE AS is_gone FROM coordination.conversation_load({Arguments(command)})";
+
+    private static Sql Arguments(ConversationKey key) => $"{key.Tenant}, {key.AgentType}, {key.Key}";
+
+    private static Sql Arguments(StepCommand command) => $"{command.RunId}, {command.StepId}, {command.Attempt}";
+}

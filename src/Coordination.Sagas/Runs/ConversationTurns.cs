@@ -1,0 +1,202 @@
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
+using Coordination.Workers;
+
+namespace Coordination.Sagas.Runs;
+
+/// <summary>How a turn ends. Only a completed turn has an accepted attempt and an output.</summary>
+internal sealed record TurnEnd(TurnStatus Status, int? Attempt = null, JsonElement? Output = null)
+{
+    public static TurnEnd Of(RunStatus status, int? attempt, JsonElement? output) =>
+        status switch
+        {
+            RunStatus.Completed => new(TurnStatus.Completed, attempt, output),
+            RunStatus.Cancelled => new(TurnStatus.Cancelled),
+            RunStatus.Expired => new(TurnStatus.Expired),
+            _ => new(TurnStatus.Failed),
+        };
+}
+
+/// <summary>A turn that has not ended, read under the lock of its conversation.</summary>
+internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, string Tenant, string Owner, string AgentType)
+{
+    public bool IsCurrent { get; init; }
+
+    /// <summary>Whether a host has accepted the run as this turn. Until then, the run id is only the sender's claim.</summary>
+    public bool IsAdmitted { get; init; }
+
+    /// <summary>The attempt whose changes the row has.</summary>
+    public int? ProposedBy { get; init; }
+    public bool Replaces { get; init; }
+
+    /// <summary>The number of the next open turn.</summary>
+    public int? Next { get; init; }
+
+    /// <summary>The run of the next open turn, if a host has accepted it.</summary>
+    public Guid? NextRunId { get; init; }
+}
+
+/// <summary>
+/// The host's side of conversations. Admitting and ending a turn both lock the conversation, so either the end finds the next run and wakes it, or the next run
+/// finds that it is current.
+/// </summary>
+internal static class ConversationTurns
+{
+    /// <summary>The kind of the timer message that starts a queued turn. A repeated one has no effect.</summary>
+    public const string WakeKind = "turn";
+
+    private static readonly Problem NoTurn = new()
+    {
+        Code = ReasonCode.AdmissionDenied,
+        Path = "plan.steps[0].contract",
+        Message =
+            "The run is not an open turn of one of the sender's conversations. The conversation was deleted, or the turn has ended or was never sent.",
+    };
+
+    /// <summary>Completes the verdict on the submission of a turn, and stores it in the turn's row.</summary>
+    public static async ValueTask<SubmissionVerdict> AdmitAsync(
+        SubmitRun submission,
+        SubmissionVerdict verdict,
+        RunMail mail,
+        RunDelivery delivery
+    )
+    {
+        var (work, cause, team, token) = delivery;
+        if (verdict is SubmissionVerdict.Defer)
+            return verdict;
+        if (
+            await LockAsync(work, submission.RunId, token) is not { IsAdmitted: false } turn
+            || turn.Tenant != cause.Tenant
+            || (team is not null && team.Login != turn.Owner)
+        )
+            return new SubmissionVerdict.Reject([NoTurn]);
+        if (
+            verdict is SubmissionVerdict.Start start
+            && submission is { Parent: null, BusinessScope: null, StartAtUnixMs: null, Plan.Steps: [{ Electorate: null } step] }
+            && step.AgentType == turn.AgentType
+        )
+        {
+            // The write is not buffered, because the run can end in this same transaction.
+            await work.QueryAsync($"UPDATE coordination.conversation_turn SET admitted = TRUE WHERE run_id = {turn.RunId}", _ => 1, token);
+            return start with { IsQueued = !turn.IsCurrent };
+        }
+        if (await EndAsync(work, turn, new TurnEnd(TurnStatus.Rejected), token) is { } next)
+            mail.WakeTurn(work, next, turn.Tenant);
+        return verdict as SubmissionVerdict.Reject ?? new SubmissionVerdict.Reject([NoTurn]);
+    }
+
+    /// <summary>Ends a turn in the commit that ends its run.</summary>
+    public static async ValueTask RunEndedAsync(RunState run, RunMail mail, RunDelivery delivery)
+    {
+        var (work, _, _, token) = delivery;
+        if (
+            await LockAsync(work, run.RunId, token) is { IsAdmitted: true } turn
+            && await EndAsync(work, turn, TurnEnd.Of(run.Status, run.Steps[0].Attempt, run.Steps[0].Output), token) is { } next
+        )
+            mail.WakeTurn(work, next, turn.Tenant);
+    }
+
+    /// <summary>Locks the conversation of a run, and returns its turn; null if that has ended or does not exist.</summary>
+    public static async ValueTask<OpenTurn?> LockAsync(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
+    {
+        Sql conversation = $"SELECT conversation_id FROM coordination.conversation_turn WHERE run_id = {runId}";
+        if (
+            await work.QueryAsync(
+                $"SELECT 1 FROM coordination.conversation WHERE id = ({conversation}) {Sql.ForUpdate}",
+                _ => 1,
+                cancellationToken
+            )
+            is []
+        )
+            return null;
+        // Only a second statement sees what the previous holder of the lock has committed.
+        var found = await work.QueryAsync(
+            $"""
+            SELECT c.id, c.tenant, c.team, c.agent_type, t.number, t.number = c.settled_turn + 1 AS is_current, t.admitted, t.attempt, t.replaces,
+              n.number AS next_number, CASE WHEN n.admitted THEN n.run_id END AS next_run
+            FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
+            LEFT JOIN coordination.conversation_turn n ON n.conversation_id = c.id AND n.number = (
+              SELECT min(o.number) FROM coordination.conversation_turn o WHERE o.conversation_id = c.id AND o.number > t.number AND o.status = 'open')
+            WHERE t.run_id = {runId} AND t.ended_at IS NULL
+            """,
+            row => new OpenTurn(row.Id("id"), row.Int("number"), runId, row.Text("tenant"), row.Text("team"), row.Text("agent_type"))
+            {
+                IsCurrent = row.Bool("is_current"),
+                IsAdmitted = row.Bool("admitted"),
+                ProposedBy = row.IntOrNull("attempt"),
+                Replaces = row.Bool("replaces"),
+                Next = row.IntOrNull("next_number"),
+                NextRunId = row.IdOrNull("next_run"),
+            },
+            cancellationToken
+        );
+        return found is [var turn] ? turn : null;
+    }
+
+    /// <summary>Ends a turn, and returns the run that must be woken, if any.</summary>
+    public static async ValueTask<Guid?> EndAsync(IUnitOfWork work, OpenTurn turn, TurnEnd end, CancellationToken cancellationToken)
+    {
+        var reply = end.Output is { } output ? await ReplyAsync(work, turn.RunId, output, cancellationToken) : null;
+        var adopts = turn.IsCurrent && end.Attempt is not null && end.Attempt == turn.ProposedBy;
+        if (adopts)
+            Adopt(work, turn);
+        work.Execute(
+            $"""
+            UPDATE coordination.conversation_turn
+            SET status = {EnumNames.Of(
+                end.Status
+            )}, ended_at = {Sql.Now}, reply = {reply}, state = NULL, added = CASE WHEN {adopts} THEN added END
+            WHERE run_id = {turn.RunId}
+            """
+        );
+        if (!turn.IsCurrent)
+            return null;
+        work.Execute(
+            $"UPDATE coordination.conversation SET settled_turn = COALESCE({turn.Next - 1}, last_turn), active_at = {Sql.Now} WHERE id = {turn.ConversationId}"
+        );
+        return turn.NextRunId;
+    }
+
+    private static void Adopt(IUnitOfWork work, OpenTurn turn)
+    {
+        var id = turn.ConversationId;
+        if (turn.Replaces)
+        {
+            work.Execute(
+                $"""
+                UPDATE coordination.conversation_turn SET added = NULL
+                WHERE conversation_id = {id} AND number >= (SELECT history_from FROM coordination.conversation WHERE id = {id}) AND number < {turn.Number}
+                """
+            );
+            work.Execute($"UPDATE coordination.conversation SET history_from = {turn.Number}, history_bytes = 0 WHERE id = {id}");
+        }
+        work.Execute(
+            $"""
+            UPDATE coordination.conversation AS c
+            SET history_bytes = c.history_bytes + COALESCE(octet_length(t.added), 0), state = COALESCE(t.state, c.state),
+              state_turn = CASE WHEN t.state IS NULL THEN c.state_turn ELSE t.number END
+            FROM coordination.conversation_turn AS t WHERE c.id = {id} AND t.run_id = {turn.RunId}
+            """
+        );
+    }
+
+    /// <summary>Resolves the output's body references, because the reply outlives the run's stored bodies.</summary>
+    private static async Task<string?> ReplyAsync(IUnitOfWork work, Guid runId, JsonElement output, CancellationToken cancellationToken)
+    {
+        var bodies = new BodyReader(
+            work.Dialect,
+            (query, token) => work.QueryAsync(query, row => row.GetFieldValue<byte[]>(0), token).AsTask()
+        );
+        try
+        {
+            return (await bodies.WholeAsync(runId, output, "output", cancellationToken)).GetRawText();
+        }
+        catch (Exception error) when (error is BodyFault or JsonException)
+        {
+            // A worker's invalid reference must not block the conversation. Reading the run reports it.
+            return null;
+        }
+    }
+}
