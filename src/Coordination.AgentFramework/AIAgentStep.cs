@@ -14,7 +14,7 @@ public sealed record AIAgentRequest
     [MinLength(1)]
     public required string Prompt { get; init; }
 
-    /// <summary>The session an earlier step returned; null begins one.</summary>
+    /// <summary>The session an earlier step returned; null begins one. A conversation uses it only until it has a session of its own.</summary>
     public JsonElement? Session { get; init; }
 }
 
@@ -24,7 +24,7 @@ public sealed record AIAgentReply
     /// <summary>The answer's text.</summary>
     public required string Text { get; init; }
 
-    /// <summary>The session so far: stored with the step, and input of the step that goes on with the conversation.</summary>
+    /// <summary>The session so far: the input of the step that continues it. It is empty in a turn of a conversation, which stores it itself.</summary>
     public required JsonElement Session { get; init; }
 }
 
@@ -43,10 +43,14 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         ArgumentNullException.ThrowIfNull(context);
         context.SessionIfAny?.Swallowed.IncludesFinalFailures = true;
         var agent = factory.Create(context);
-        var session = input.Session is { ValueKind: JsonValueKind.Object } stored
-            ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
-            : await agent.CreateSessionAsync(cancellationToken);
-        var turn = await RunAsync(new ChatMessage(ChatRole.User, input.Prompt));
+        var conversation = context.IsInConversation ? new ConversationSession(agent, context.Conversation) : null;
+        var session =
+            (conversation?.Stored ?? input.Session) is { ValueKind: JsonValueKind.Object } stored
+            && (conversation is null || stored.GetPropertyCount() > 0)
+                ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
+                : await agent.CreateSessionAsync(cancellationToken);
+        var prompt = new ChatMessage(ChatRole.User, input.Prompt);
+        var turn = await RunAsync(conversation?.Begin(session, prompt) ?? [prompt]);
         while (turn.Requests is { Count: > 0 } requests)
         {
             var decisions = new ChatMessage { Role = ChatRole.User };
@@ -55,26 +59,28 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
                 decisions.Contents.Add(request.CreateResponse(await IsApprovedAsync(request, context)));
             }
 
-            turn = await RunAsync(decisions);
+            turn = await RunAsync([decisions]);
         }
 
         return new AIAgentReply
         {
             Text = turn.Text,
-            Session = await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken),
+            Session = conversation is null
+                ? await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken)
+                : await conversation.EndAsync(session, prompt, turn.Text, cancellationToken),
         };
 
-        async Task<AgentTurn> RunAsync(ChatMessage message)
+        async Task<AgentTurn> RunAsync(ChatMessage[] messages)
         {
             // Only a workflow's stream has its exceptions.
             var isWorkflow = AgentTurn.IsWorkflow(session);
             if (factory.PublishAs is null && !isWorkflow)
             {
-                return AgentTurn.Of(await agent.RunAsync(message, session, cancellationToken: cancellationToken));
+                return AgentTurn.Of(await agent.RunAsync(messages, session, cancellationToken: cancellationToken));
             }
 
             List<AgentResponseUpdate> updates = [];
-            await foreach (var update in agent.RunStreamingAsync(message, session, cancellationToken: cancellationToken))
+            await foreach (var update in agent.RunStreamingAsync(messages, session, cancellationToken: cancellationToken))
             {
                 if (isWorkflow)
                 {

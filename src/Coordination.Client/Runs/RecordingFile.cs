@@ -101,7 +101,10 @@ internal sealed record RecordingFile(string Format, int Version, string Checksum
 
     private static bool IsWhole(StepRecording? step) =>
         step is not null
-        && ((IEnumerable<object?>)[.. step.Questions, .. step.Records, .. step.Children, .. step.Journal]).All(item => item is not null);
+        && (
+            (IEnumerable<object?>)
+                [.. step.Questions, .. step.Records, .. step.Children, .. step.Journal, .. step.Conversation?.History ?? []]
+        ).All(item => item is not null);
 
     private static string ChecksumOf(JsonElement run) => Convert.ToHexStringLower(SHA256.HashData(CanonicalJson.Of(run)));
 }

@@ -42,6 +42,7 @@ internal sealed record StepRecording(string Id, string AgentType, string Status)
     public string? Forgotten { get; init; }
     public DecisionToken? Decision { get; init; }
     public bool IsLocked { get; init; }
+    public ConversationRecording? Conversation { get; init; }
     public IReadOnlyList<QuestionRecording> Questions { get; init; } = [];
     public IReadOnlyList<SharedRecordRecording> Records { get; init; } = [];
     public IReadOnlyList<ChildRecording> Children { get; init; } = [];
@@ -63,6 +64,18 @@ internal sealed record QuestionRecording(string Id, string? Answer = null)
 
 /// <summary>A shared record as the step received it.</summary>
 internal sealed record SharedRecordRecording(string Name, long Version, string? Value = null);
+
+/// <summary>A conversation as its turn received it. If the state is gone, the journal has it, provided that the turn used it.</summary>
+internal sealed record ConversationRecording(
+    string Key,
+    int Turn,
+    IReadOnlyList<string> History,
+    string? State = null,
+    bool StateIsGone = false
+)
+{
+    public TurnStart ToStart() => new(Guid.Empty, Key, Turn, History, State) { StateIsGone = StateIsGone };
+}
 
 /// <summary>A child run that the step awaited.</summary>
 /// <param name="Name">Its name within the step.</param>

@@ -42,6 +42,7 @@ internal sealed class DryRun : AgentContext, IStepCommands
         Logger = NullLogger.Instance;
         Deadline = journal.Now + TimeSpan.FromMinutes(15);
         Decision = step.Decision;
+        TurnStart = step.Conversation?.ToStart();
         FencingToken = step.IsLocked ? 1 : null;
         ValidatesNestedInput = agent.Options.ValidateNestedInput;
         Answers = step

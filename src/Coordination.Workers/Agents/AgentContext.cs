@@ -184,12 +184,13 @@ public abstract partial class AgentContext
             () => new StepQuestions(Answers, SessionIfAny?.Legacy?.Questions ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
 
-    /// <summary>Connects the published text and the shared records to the step's history.</summary>
+    /// <summary>Connects the published text, the shared records and the conversation to the step's history.</summary>
     internal void UseHistory(EffectSession session)
     {
         questions = null;
         SharedRecords.Scheduler = session.Scheduler;
         session.Scheduler.Feed = Append;
+        conversation = TurnStart is null ? null : new ConversationContext(TurnStart, session);
     }
 
     /// <summary>Executes the agent.</summary>

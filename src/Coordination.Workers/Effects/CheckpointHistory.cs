@@ -24,6 +24,9 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
     /// <summary>The names whose last checkpoint a scope has skipped to, and that it has not saved since.</summary>
     private readonly HashSet<(ScopeScheduler, string)> skippedTo = [];
 
+    /// <summary>For each name, a test of whether the conversation's history has changed since the agent read it.</summary>
+    private readonly Dictionary<string, Func<bool>> messageWatches = new(StringComparer.Ordinal);
+
     public Task KeepAsync(string name, JournalRecord record)
     {
         var scope = scheduler.Current.Scope;
@@ -41,6 +44,7 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                         Texts = TextOf(scope, added),
                         Events = EventsOf(scope, added),
                         HasOpenCalls = HasOpenCalls(scope, added),
+                        ChangesMessages = ChangesMessages(scope, name),
                     },
                 async call =>
                 {
@@ -80,6 +84,11 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
             var read = scheduler.Take(new Request(RequestKind.CheckpointRead, name));
             (used[(flow.Scope, name)], flow.Scope.Text.HasCheckpoints) = (read.Number, true);
             Flow.Current = flow with { After = read.Number };
+            if (flow.Scope == scheduler.Root && scheduler.WatchMessages is { } watch)
+            {
+                messageWatches[name] = watch(false);
+            }
+
             var checkpoint = scheduler
                 .History.Named(RequestKind.Checkpoint, name)
                 .Reverse()
@@ -134,6 +143,14 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                 return true;
             }
 
+            if (call.Request.ChangesMessages)
+            {
+                throw new PermanentFailure(
+                    $"The code before the checkpoint '{call.Request.Name}' changes the conversation's history, so a replay cannot skip it, but it now saves "
+                        + "another value. Change the history after the last KeepAsync, or take changing values from the context."
+                );
+            }
+
             // Checkpoints that directly follow their read are pinned at once, so that a wide fan-out starts again only once.
             scheduler.Append(
                 new Amendment(
@@ -151,6 +168,7 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
 
     private bool CanContinueAt(RequestState checkpoint, RequestState read, ScopeScheduler scope) =>
         stored.ContainsKey(checkpoint.Number)
+        && !checkpoint.Request.ChangesMessages
         && (
             checkpoint.IsPinned
             || (
@@ -158,6 +176,19 @@ internal sealed class CheckpointHistory(EffectSession session, StepScheduler sch
                 && (checkpoint.Request.Scope != scope.Key || scope.Replay.Matcher.CanSkip(read, checkpoint))
             )
         );
+
+    /// <summary>Code inside a call cannot change the conversation's history.</summary>
+    private bool ChangesMessages(ScopeScheduler scope, string name)
+    {
+        var hasChanged =
+            scope == scheduler.Root && (messageWatches.GetValueOrDefault(name) ?? scheduler.WatchMessages?.Invoke(true))?.Invoke() is true;
+        if (hasChanged)
+        {
+            logger.CheckpointAfterMessages(name);
+        }
+
+        return hasChanged;
+    }
 
     private bool HasOpenCalls(ScopeScheduler scope, Request checkpoint)
     {

@@ -29,6 +29,17 @@ internal sealed class Conversations
         }
     }
 
+    public Origin? OriginOf(AIContent content) => MarkOf(content) is { } mark ? origins.GetValueOrDefault(mark) : null;
+
+    /// <summary>Notes the model that produced a content in an earlier turn of the conversation.</summary>
+    public void Restore(AIContent content, ModelAddress model)
+    {
+        if (MarkOf(content) is { } mark)
+        {
+            origins.TryAdd(mark, new Origin(model, "It answered in an earlier turn."));
+        }
+    }
+
     /// <summary>The model whose tool calls the prompt answers; null if no model of this step has made them.</summary>
     public Origin? Continued(IList<ChatMessage> prompt) =>
         prompt.LastOrDefault()?.Contents.OfType<FunctionResultContent>().FirstOrDefault() is { } result

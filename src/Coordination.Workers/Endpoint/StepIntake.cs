@@ -40,7 +40,8 @@ internal sealed class StepIntake(
     {
         agent = agent.VersionFor(step);
         var needs = WorkerNeeds.Of(step, agent);
-        if (agent.Options.Inline && needs is null)
+        // A turn may load megabytes of history, so it always runs under a claim, outside this transaction.
+        if (agent.Options.Inline && needs is null && !TurnContract.IsTurn(step.Contract))
         {
             await AcceptInlineAsync(work, agent, step, envelope, cancellationToken);
             return;
@@ -206,6 +207,7 @@ internal sealed class StepIntake(
                     : timeout.IsCancellationRequested ? StopCause.TimedOut
                     : StopCause.None,
                 drawToken: null,
+                loadTurn: null,
                 either.Token
             );
             // An inline agent has no journal to resume from: only a shutdown ends it without a reply.

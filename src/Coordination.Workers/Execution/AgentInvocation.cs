@@ -40,6 +40,7 @@ internal static class AgentInvocation
         // A step that caught a failure and did not declare what its result lacks has not succeeded.
         if (effects?.Failures.Concealed is not { } failure)
         {
+            reply = context.IsInConversation ? reply with { Turn = context.Conversation.Changes() } : reply;
             return reply.With(context.SharedRecords.Changes).With(context.Events);
         }
 

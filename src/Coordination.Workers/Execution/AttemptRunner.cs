@@ -178,7 +178,7 @@ internal sealed class AttemptRunner(
                     ? limit + paused - time.GetElapsedTime(claim.AskedAt)
                     : TimeSpan.Zero
         );
-        var session = effects.Open(attempt);
+        var session = effects.Open(attempt, out var database);
         // Run on another thread, so that an agent that blocks cannot keep the worker from replying.
         var execution = Task.Run(() =>
             executor.ExecuteAsync(
@@ -194,6 +194,7 @@ internal sealed class AttemptRunner(
                 session,
                 () => attempt.Cause,
                 command.FencingToken is null ? null : token => claims.DrawTokenAsync(claim, token),
+                command is ExecuteCommand && TurnContract.IsTurn(command.Contract) ? token => LoadTurnAsync(claim, database, token) : null,
                 attempt.Stopped
             )
         );
@@ -219,6 +220,16 @@ internal sealed class AttemptRunner(
         AttemptOutcome Failed(Verdict verdict) =>
             new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, claim.Command, verdict, null));
     }
+
+    private async Task<TurnStart> LoadTurnAsync(StepClaim claim, IClaimRetries database, CancellationToken cancellationToken) =>
+        await database.RetryAsync(async () =>
+        {
+            await using var work = units.Create();
+            return await ConversationStore.Of(work.Dialect).LoadAsync(work, claim, cancellationToken);
+        })
+        ?? throw new PermanentFailure(
+            "The step is not the current turn of a conversation. The conversation was deleted, or the turn has ended."
+        );
 
     /// <summary>Gives a locked command a new fencing token, so that this claim outranks every earlier one. Without a token it returns how the attempt ends.</summary>
     private async Task<(StepCommand Command, AttemptOutcome? Ended)> FenceAsync(Attempt attempt)
@@ -286,6 +297,11 @@ internal sealed class AttemptRunner(
                 }
 
                 await using var work = units.Create();
+                if (reply.Turn is { } changes)
+                {
+                    work.Execute(ConversationStore.Of(work.Dialect).Propose(work.Dialect, attempt.Claim, changes));
+                }
+
                 claims.Close(work, attempt.Claim);
                 work.Send(message);
                 await work.CommitAsync(CancellationToken.None);

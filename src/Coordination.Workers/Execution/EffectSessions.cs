@@ -31,7 +31,7 @@ internal sealed class EffectSessions(
     private readonly QuietTimes quietTimes = new();
     private readonly JournalCache cache = new();
 
-    public EffectSession Open(Attempt attempt)
+    public EffectSession Open(Attempt attempt, out IClaimRetries database)
     {
         var claim = attempt.Claim;
         var logger = loggers.CreateLogger($"Coordination.Agents.{attempt.Agent.Type}");
@@ -50,6 +50,7 @@ internal sealed class EffectSessions(
             jitter,
             logger
         );
+        database = records;
         var budget = new BudgetGate(claim, known, charges, records, time, jitter);
         return new EffectSession(
             new SessionSettings

@@ -16,6 +16,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
     /// <param name="effects">Its effects; null for an inline agent, which has none.</param>
     /// <param name="cause">Why <paramref name="stop"/> fired.</param>
     /// <param name="drawToken">Draws a new fencing token; null if the attempt has no claim or no lock.</param>
+    /// <param name="loadTurn">Loads the conversation; null if the step is no turn.</param>
     /// <param name="stop">Asks the agent to stop.</param>
     public async Task<AttemptOutcome> ExecuteAsync(
         AgentRegistration agent,
@@ -27,6 +28,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         EffectSession? effects,
         Func<StopCause> cause,
         Func<CancellationToken, Task<long?>>? drawToken,
+        Func<CancellationToken, Task<TurnStart>>? loadTurn,
         CancellationToken stop
     )
     {
@@ -82,6 +84,7 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
             if (effects is not null)
             {
                 await effects.ResumeAsync(stop);
+                context.TurnStart = loadTurn is null ? null : await loadTurn(stop);
                 context.UseHistory(effects);
                 CurrentStep.Value =
                     effects.Legacy is null && CurrentStep.Value is { } current ? current with { History = effects } : CurrentStep.Value;

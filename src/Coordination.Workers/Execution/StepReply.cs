@@ -19,6 +19,9 @@ internal sealed record StepReply(object Message, string Outcome)
     /// <summary>The bodies that the message references, by hash. They must be stored before it is sent.</summary>
     public IReadOnlyDictionary<string, byte[]> Bodies { get; private init; } = ImmutableDictionary<string, byte[]>.Empty;
 
+    /// <summary>What a completed turn has changed in its conversation. It is stored in the reply's commit.</summary>
+    public TurnChanges? Turn { get; init; }
+
     /// <summary>Returns the reply with the large parts of its output replaced by body references.</summary>
     public StepReply Light()
     {

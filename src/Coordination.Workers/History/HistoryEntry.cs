@@ -10,6 +10,7 @@ namespace Coordination.Workers;
 [JsonDerivedType(typeof(Amendment), "amendment")]
 [JsonDerivedType(typeof(CallText), "text")]
 [JsonDerivedType(typeof(CallEvents), "events")]
+[JsonDerivedType(typeof(TurnState), "turnState")]
 internal abstract record HistoryEntry;
 
 /// <summary>The agent has called its context.</summary>
@@ -56,6 +57,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
 
     /// <summary>For a checkpoint, whether a call of its flow had not ended. Skipping to such a checkpoint would lose that call's result.</summary>
     public bool HasOpenCalls { get; init; }
+
+    /// <summary>For a checkpoint, whether the code before it has changed the conversation's history. Skipping that code would lose the change.</summary>
+    public bool ChangesMessages { get; init; }
 
     /// <summary>The arguments of an effect, to show them when the step is held. The history does not store them.</summary>
     internal byte[]? Arguments { get; init; }
@@ -162,6 +166,9 @@ internal enum AmendmentKind
     /// <summary>The code before these checkpoints does not reproduce their values, so a replay must skip it.</summary>
     Pinned,
 }
+
+/// <summary>The conversation's state at the start of the turn. The conversation keeps only its latest state, and an offline replay needs this one.</summary>
+internal sealed record TurnState(string? Json) : HistoryEntry;
 
 /// <summary>The text that one try of a call has published, by name.</summary>
 internal sealed record CallText(string Key, Dictionary<string, string> Texts) : HistoryEntry;

@@ -20,6 +20,7 @@ internal sealed class StepScheduler
         foreach (var entry in recorded)
         {
             History.Apply(entry);
+            TurnState ??= entry as TurnState;
             if (entry is CallText text)
             {
                 earlierText.GetOrAdd(text.Key).Add(text);
@@ -52,6 +53,12 @@ internal sealed class StepScheduler
 
     /// <summary>Takes the published text and its name.</summary>
     public Action<string, string>? Feed { get; set; }
+
+    /// <summary>Null unless the step is a turn that has used its conversation's state.</summary>
+    public TurnState? TurnState { get; set; }
+
+    /// <summary>Returns a test of whether the conversation's history has changed since the turn's start (true) or since now (false); null outside a turn.</summary>
+    public Func<bool, Func<bool>>? WatchMessages { get; set; }
 
     /// <summary>The calling flow. A test calls the agent itself, so its flow begins with the first call.</summary>
     public Flow Current => Flow.Current is { } flow && flow.Scope.Step == this ? flow : new Flow(Root);

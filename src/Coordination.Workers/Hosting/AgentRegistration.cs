@@ -7,7 +7,8 @@ namespace Coordination.Workers;
 /// <summary>One version of an agent type that this process hosts. The versions of a type share its queue and its slots.</summary>
 internal sealed partial class AgentRegistration : IClaimTaker
 {
-    public IEnumerable<string> Contracts => BodyContract.SpokenBy(Contract);
+    public IEnumerable<string> Contracts =>
+        BodyContract.SpokenBy(Contract).Union(BodyContract.SpokenBy(TurnContract.Mark(Contract)), StringComparer.Ordinal);
     public IEnumerable<string> Definitions =>
         Options
             .ContinuesFrom.Prepend(Definition)

@@ -123,7 +123,16 @@ internal sealed class PromptHasher
 
     private HashedMessage Serialize(ChatMessage message)
     {
-        var basic = PromptHash.Basic([message], options: null);
+        // Only the result of a tool is hashed in another form. Every turn of a conversation hashes its whole history, so the others are serialized only once.
+        if (message is not null && !message.Contents.Any(content => content is FunctionResultContent))
+        {
+            var bare = message.Clone();
+            (bare.CreatedAt, bare.MessageId) = (null, null);
+            var plain = JsonSerializer.SerializeToElement(bare, ChatJson.Options);
+            return new HashedMessage(snapshot.ToArray(), CanonicalForms.Of(plain), plain);
+        }
+
+        var basic = PromptHash.Basic([message!], options: null);
         var json = JsonSerializer.SerializeToElement(basic["messages"]![0]);
         var hashed = JsonSerializer.SerializeToElement(PromptHash.AsHashed(basic)["messages"]![0]);
         return new HashedMessage(snapshot.ToArray(), CanonicalForms.Of(hashed), json);

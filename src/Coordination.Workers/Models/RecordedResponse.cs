@@ -73,7 +73,7 @@ internal static class RecordedResponse
     private static IEnumerable<AIContent> ContentsOf(ChatResponse response) => response.Messages.SelectMany(message => message.Contents);
 
     /// <summary>Adapters look for the strings and Booleans that they have put there, not for JSON elements.</summary>
-    private static void Unwrap(AdditionalPropertiesDictionary? properties)
+    public static void Unwrap(AdditionalPropertiesDictionary? properties)
     {
         foreach (var (name, value) in properties?.ToArray() ?? [])
         {

@@ -258,6 +258,13 @@ internal static partial class WorkerLog
     )]
     public static partial void CheckpointNotUsed(this ILogger logger, string checkpoint, string call);
 
+    [LoggerMessage(
+        3253,
+        LogLevel.Warning,
+        "A replay will not skip to checkpoint {Checkpoint}, because the code before it changes the conversation's history. Change it after the last KeepAsync"
+    )]
+    public static partial void CheckpointAfterMessages(this ILogger logger, string checkpoint);
+
     [LoggerMessage(3250, LogLevel.Warning, "The step's replay may differ from its history. {Difference}")]
     public static partial void ReplayDiverged(this ILogger logger, string difference);
 

@@ -22,7 +22,7 @@ public sealed class AgentOptions
 
     /// <summary>
     /// Runs the agent inside the message's transaction, without a claim or a lease. Use it for agents that are fast (well under a second) and make no
-    /// external calls. Its attempts cannot be cancelled individually, and its progress reports are dropped.
+    /// external calls. Its attempts cannot be cancelled individually, and its progress reports are dropped. A turn of a conversation never runs inline.
     /// </summary>
     public bool Inline { get; set; }
 
@@ -66,6 +66,7 @@ public sealed class AgentOptions
     /// Stores the agent's prompts in the run's journal: each message once, and up to 1 MB of new messages per call. Users who may read payloads
     /// see them in the monitor. Off by default, because a prompt may reveal more than the run's input.
     /// It also stores the arguments of reads. The model's responses are always stored.
+    /// Each turn of a conversation is a run, and stores the history in its prompt again.
     /// </summary>
     public bool KeepPrompts { get; set; }
 

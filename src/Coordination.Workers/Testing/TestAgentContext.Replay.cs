@@ -19,7 +19,8 @@ public sealed partial class TestAgentContext
 
     /// <summary>
     /// Loads a step from the file that <c>coordination runs export</c> has written. The context returns the recorded model answers, results, times, ids,
-    /// messages, people's answers, child runs and shared records. It never makes a call: it throws <see cref="ReplayDivergedException"/> instead.
+    /// messages, people's answers, child runs, shared records and a turn's conversation.
+    /// It never makes a call: it throws <see cref="ReplayDivergedException"/> instead.
     /// </summary>
     /// <param name="path">The export file.</param>
     /// <param name="stepId">The step's id in the plan.</param>
@@ -129,6 +130,7 @@ public sealed partial class TestAgentContext
             AgentType = step.AgentType,
             Tenant = run.Tenant,
             Decision = step.Decision,
+            TurnStart = step.Conversation?.ToStart(),
             FencingToken = step.IsLocked ? 1 : null,
             Answers = step
                 .Questions.Where(one => one.Answer is not null)

@@ -97,6 +97,7 @@ public sealed partial class TestAgentContext : AgentContext
             BudgetLeft = BudgetLeft,
             FencingToken = FencingToken + 1,
             Records = Records,
+            TurnStart = TurnStart,
             StrictReplay = StrictReplay,
         };
         _ = next.Session;

@@ -50,6 +50,7 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
             case Op.Publish:
                 context.Publish($"{path}{value};");
                 context.Emit(new Note(path + value));
+                Say(path + value);
                 return value;
             case Op.Sleep:
                 await context.SleepAsync(node.N == 0 ? Hour : TimeSpan.FromMilliseconds(5));
@@ -282,11 +283,18 @@ internal sealed class ProgramAgent(AgentContext context, World world, bool names
         return await world.ActAsync($"{id}", act);
     }
 
+    /// <summary>Code inside a call may not change a conversation's history.</summary>
+    private void Say(string text)
+    {
+        if (context.IsInConversation && EffectScope.Current is null)
+            context.Conversation.History.Add(new(ChatRole.Assistant, text));
+    }
+
     private string Increment()
     {
         lock (counter)
         {
-            var record = context.Record<int>(RecordName);
+            var record = context.IsInConversation ? context.Conversation.State<int>() : context.Record<int>(RecordName);
             var count = record.Value + 1;
             record.Set(count);
             return $"count {count}";

@@ -8,6 +8,10 @@ namespace Coordination.Models.Tests.Replay;
 /// </summary>
 internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
 {
+    private int calls;
+
+    /// <summary>The text that is published outside calls, which a turn adds to its conversation.</summary>
+    public List<string> Messages { get; } = [];
     public List<string> Acts { get; } = [];
     public List<string> Text { get; } = [];
 
@@ -31,12 +35,22 @@ internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
             Op.Record => Increment(path, value),
             Op.Publish => Publish(path, value),
             Op.Sleep or Op.Yield or Op.Pause => value,
-            Op.Seq or Op.Inside => Sequence(node, path, value),
+            Op.Seq => Sequence(node, path, value),
+            Op.Inside => InCall(() => Sequence(node, path, value)),
+            Op.Tools or Op.ParallelTools => InCall(() => Mix(Each(node, path, value))),
             Op.Loop or Op.KeptLoop => Enumerable.Range(0, 3).Aggregate(value, (before, turn) => Sequence(node, $"{path}t{turn}", before)),
             Op.If => Eval(node.Parts[Mix(value)[0] % 2], path + "i", value),
             Op.Any => Act(path + "a", Mix(seen[path], Each(node, path, value)[seen[path][0] - '0'])),
             _ => Mix(Each(node, path, value)),
         };
+
+    private string InCall(Func<string> body)
+    {
+        calls++;
+        var value = body();
+        calls--;
+        return value;
+    }
 
     private string[] Each(Node node, string path, string value) => [.. node.Parts.Select((part, i) => Eval(part, path + i, value))];
 
@@ -70,6 +84,7 @@ internal sealed class Reference(IReadOnlyDictionary<string, string> seen)
     private string Publish(string path, string value)
     {
         Text.Add(path + value);
+        Messages.AddRange(calls == 0 ? [path + value] : []);
         return value;
     }
 }

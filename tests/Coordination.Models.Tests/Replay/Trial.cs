@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Coordination.Workers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -11,6 +12,13 @@ namespace Coordination.Models.Tests.Replay;
 internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = Change.None)
 {
     private static readonly WorkerMetrics Metrics = new();
+    private static readonly TurnStart SecondTurn = new(
+        Guid.Empty,
+        "key",
+        2,
+        [StoredMessages.Write([new(ChatRole.User, "earlier")], null)],
+        "0"
+    );
 
     private readonly Random random = new(seed);
     private readonly Node program = WithSubjectOf(change, Node.Draw(new Random(seed), hops));
@@ -39,7 +47,11 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             epoch.ShouldBeLessThan(400, "the step never ends");
             var (acts, isMutated) = (world.Acts.Count(), mayMutate && world.Acts.Count() > answers.Count);
             var crashPoint = seed % 3 > 0 && !isMutated && random.Next(2) == 0 ? random.Next(30) : -1;
-            using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint) { Services = services };
+            using var execution = new Execution(Settings(epoch, holdsInARow), journal, world, crashPoint)
+            {
+                Services = services,
+                TurnStart = seed % 4 == 1 ? SecondTurn : null,
+            };
             var agent = new ProgramAgent(execution, world, namesBranches: hops is Hops.Named or Hops.InRaces)
             {
                 Change = isMutated ? change : Change.None,
@@ -108,7 +120,16 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         reference.Unique.ShouldBeUnique();
         last.Text.Order().ShouldBe(reference.Text.Order());
         last.Events.Select(one => one.Message.GetProperty("text").GetString()).Order().ShouldBe(reference.Text.Order());
-        (last.SharedRecords.Changes!.TryGetValue("count", out var count) ? count.GetInt32() : 0).ShouldBe(reference.Increments);
+        if (last.IsInConversation)
+        {
+            (last.Conversation.Changes()?.State ?? "0").ShouldBe($"{reference.Increments}");
+            last.Conversation.History.Select(message => message.Text).Order().ShouldBe(reference.Messages.Append("earlier").Order());
+        }
+        else
+        {
+            (last.SharedRecords.Changes!.TryGetValue("count", out var count) ? count.GetInt32() : 0).ShouldBe(reference.Increments);
+        }
+
         sent.Except(journal.Messages.Unread).Except(world.Seen.Values).ShouldBeEmpty("a message was taken and lost");
         world.ModelAnswers.Except(world.Seen.Values).Where(_ => !hasCrashed).ShouldBeEmpty("a recorded model call was repeated");
     }

@@ -154,7 +154,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
         var completed = own.Find(entry => entry.Event == HistoryEvents.StepCompleted);
         var forward = own.FindAll(entry => completed is null || entry.Seq <= completed.Seq);
         var plan = run.Plan.Steps.First(one => one.Id == step.Id);
-        var contract = step.Contract ?? plan.Contract;
+        var contract = TurnContract.Unmark(step.Contract ?? plan.Contract);
         var recording = new StepRecording(step.Id, step.AgentType, RunJson.NameOf(step.Status))
         {
             Contract = contract,
@@ -191,6 +191,7 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
                 return recording with { Unavailable = $"no agent executed it in this run (its status is {recording.Status})" };
             return recording with
             {
+                Conversation = TurnContract.IsTurn(plan.Contract) ? await ConversationAsync(run.RunId, size, cancellationToken) : null,
                 Questions = QuestionsOf(step, forward),
                 Records = await RecordsAsync(file.Run.Tenant, forward, cancellationToken),
                 Children = await ChildrenAsync(run.RunId, step.Id, completed?.At, size, cancellationToken),
@@ -204,6 +205,15 @@ internal sealed class RunExporter(Reads reads, RunPageReads pages, RunClient run
 
         async Task<string?> ValueAsync(JsonElement? value, string name) =>
             value is { } json ? size.Add(await WholeAsync(run.RunId, json, name, cancellationToken)) : null;
+    }
+
+    private async Task<ConversationRecording> ConversationAsync(Guid runId, Size size, CancellationToken cancellationToken)
+    {
+        await using var work = units.Create();
+        var start =
+            await ConversationStore.BeforeAsync(work, runId, cancellationToken)
+            ?? throw new BodyFault("the history from which this turn started was replaced, or its conversation was deleted");
+        return new ConversationRecording(start.Key, start.Number, [.. start.Parts.Select(size.Add)], start.State, start.StateIsGone);
     }
 
     private static List<QuestionRecording> QuestionsOf(StepState step, List<RunEvent> history) =>

@@ -1,0 +1,108 @@
+using System.Text.Json;
+using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// A conversation as its current turn sees it. Every execution of the turn starts from what the last completed turn has left. The changes are stored only if
+/// the turn completes.
+/// </summary>
+public sealed class ConversationContext
+{
+    /// <summary>Names the state in the step's history.</summary>
+    private const string StateName = "conversation state";
+
+    private readonly TurnStart start;
+    private readonly EffectSession session;
+    private readonly Lazy<TurnMessages> history;
+    private readonly StepRecords state;
+
+    internal ConversationContext(TurnStart start, EffectSession session)
+    {
+        (this.start, this.session) = (start, session);
+        // A provider's items can be read only after the agent's constructor has loaded the provider's SDK.
+        history = new(() => new([.. start.Parts.SelectMany(part => StoredMessages.Read(part, session.Conversations))], session.Scheduler));
+        var stored = session.Scheduler.TurnState is { } recorded ? recorded.Json : start.State;
+        state = new StepRecords(null) { Scheduler = session.Scheduler };
+        state.Declare(
+            StateName,
+            stored is null
+                ? new RecordValue { Version = 0 }
+                : new RecordValue { Version = Math.Max(1, Turn - 1), Value = RecordTable.Parse(stored) }
+        );
+        session.Scheduler.WatchMessages = fromStart =>
+            history.IsValueCreated && !fromStart
+                ? history.Value.Watch()
+                : () => history is { IsValueCreated: true, Value.HasChanged: true };
+    }
+
+    /// <summary>The key under which the caller has opened the conversation.</summary>
+    public string Key => start.Key;
+
+    /// <summary>The turn's number, counted from 1. Turns that did not complete count too.</summary>
+    public int Turn => start.Number;
+
+    /// <summary>
+    /// The messages that the earlier turns have left, up to 8 MB as JSON. Add this turn's messages yourself; you may also edit or remove earlier ones. Change
+    /// it only in the agent's own code, not inside a tool or an effect.
+    /// </summary>
+    public IList<ChatMessage> History => history.Value;
+
+    /// <summary>Returns the conversation's state: one value of up to 32 KB as JSON. Tools may read and set it too.</summary>
+    /// <typeparam name="T">The value. Members that it does not declare are ignored, and <see cref="SharedRecord{T}.Set"/> keeps them.</typeparam>
+    /// <exception cref="PermanentFailure">The stored value does not fit <typeparamref name="T"/>.</exception>
+    public SharedRecord<T> State<T>()
+    {
+        lock (session.Scheduler.Gate)
+        {
+            if (session.Scheduler.TurnState is null)
+            {
+                session.Scheduler.TurnState = start.StateIsGone
+                    ? throw new PermanentFailure(
+                        "The export lacks the conversation's state: this turn did not read it, and a later one has replaced it."
+                    )
+                    : new TurnState(start.State);
+                session.Scheduler.Append(session.Scheduler.TurnState);
+            }
+        }
+
+        return new SharedRecord<T>(StateName, state);
+    }
+
+    /// <summary>Returns what the turn has changed; null if nothing.</summary>
+    /// <exception cref="PermanentFailure">The changes cannot be stored.</exception>
+    internal TurnChanges? Changes()
+    {
+        if (history is { IsValueCreated: true, Value.Refusal: { } refusal })
+        {
+            throw refusal;
+        }
+
+        var (added, replaces) = history.IsValueCreated ? Write(history.Value) : default;
+        var changes = new TurnChanges(added, replaces, state.Changes!.TryGetValue(StateName, out var value) ? value.GetRawText() : null);
+        return changes is { Added: null, State: null } ? null
+            : ConversationRules.ProblemWith(start, changes) is { } problem ? throw new PermanentFailure(problem, ReasonCode.ContractInvalid)
+            : changes;
+    }
+
+    private (string? Added, bool Replaces) Write(TurnMessages messages)
+    {
+        try
+        {
+            var (changed, replaces) = messages.Changes();
+            var json = replaces || changed.Length > 0 ? StoredMessages.Write(changed, session.Conversations) : null;
+            // A part that cannot be read would fail every later turn.
+            _ = StoredMessages.Read(json ?? "[]", new Conversations()).Count();
+            return (json, replaces);
+        }
+        catch (Exception error) when (error is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
+        {
+            throw new PermanentFailure(
+                $"The conversation's history cannot be stored as JSON. Use plain values in tool results and additional properties. {error.Message}",
+                ReasonCode.ContractInvalid
+            );
+        }
+    }
+}

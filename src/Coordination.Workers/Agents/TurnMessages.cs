@@ -1,0 +1,102 @@
+using System.Collections.ObjectModel;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>A conversation's history in one execution of a turn. It knows whether the agent has only appended to it.</summary>
+internal sealed class TurnMessages : Collection<ChatMessage>
+{
+    private readonly StepScheduler scheduler;
+    private readonly Mark[] loaded;
+
+    public TurnMessages(List<ChatMessage> messages, StepScheduler scheduler)
+        : base(messages) => (this.scheduler, loaded) = (scheduler, Marks(messages));
+
+    /// <summary>Set once a change was refused. The turn then fails, even if a tool loop has passed the refusal to its model.</summary>
+    public PermanentFailure? Refusal { get; private set; }
+
+    public bool HasChanged => Differs(loaded);
+
+    /// <summary>Returns the messages to store, and whether they replace the loaded ones.</summary>
+    public (ChatMessage[] Messages, bool Replaces) Changes()
+    {
+        var now = Copy();
+        return StartsWith(now, loaded) ? (now[loaded.Length..], false) : (now, true);
+    }
+
+    /// <summary>Returns a test of whether the history has changed since this call.</summary>
+    public Func<bool> Watch()
+    {
+        var before = Marks(Copy());
+        return () => Differs(before);
+    }
+
+    protected override void InsertItem(int index, ChatMessage item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        Change(() => base.InsertItem(index, item));
+    }
+
+    protected override void SetItem(int index, ChatMessage item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        Change(() => base.SetItem(index, item));
+    }
+
+    protected override void RemoveItem(int index) => Change(() => base.RemoveItem(index));
+
+    protected override void ClearItems() => Change(base.ClearItems);
+
+    private static Mark[] Marks(IEnumerable<ChatMessage> messages)
+    {
+        var snapshot = new MessageSnapshot();
+        return
+        [
+            .. messages.Select(message =>
+            {
+                snapshot.Take(message);
+                return new Mark(snapshot.ToArray(), message.MessageId, message.CreatedAt);
+            }),
+        ];
+    }
+
+    private static bool StartsWith(ChatMessage[] messages, Mark[] prefix)
+    {
+        var snapshot = new MessageSnapshot();
+        return messages.Length >= prefix.Length && prefix.Zip(messages, IsSame).All(isSame => isSame);
+
+        bool IsSame(Mark mark, ChatMessage message)
+        {
+            snapshot.Take(message);
+            return snapshot.Matches(mark.Values) && (mark.Id, mark.CreatedAt) == (message.MessageId, message.CreatedAt);
+        }
+    }
+
+    private bool Differs(Mark[] before) => Copy() is var now && (now.Length != before.Length || !StartsWith(now, before));
+
+    private ChatMessage[] Copy()
+    {
+        lock (scheduler.Gate)
+        {
+            return [.. Items];
+        }
+    }
+
+    private void Change(Action change)
+    {
+        if (scheduler.Current.Scope != scheduler.Root)
+        {
+            throw Refusal = new PermanentFailure(
+                "The conversation's history cannot be changed inside a tool, an effect or a read, because a replay skips that code. "
+                    + "Change it after the call has returned, or use the conversation's State."
+            );
+        }
+
+        lock (scheduler.Gate)
+        {
+            change();
+        }
+    }
+
+    private sealed record Mark(object?[] Values, string? Id, DateTimeOffset? CreatedAt);
+}

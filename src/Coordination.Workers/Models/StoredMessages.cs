@@ -1,0 +1,75 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Workers;
+
+/// <summary>
+/// A part of a conversation's history as it is stored: an array in the JSON of Microsoft.Extensions.AI. Further members of a content hold what the journal
+/// knows of it too: the provider's own item, the kind of a tool's result, and the model of a fallback chain that has produced it.
+/// </summary>
+internal static class StoredMessages
+{
+    private const string Item = "coordination:providerItem";
+    private const string ResultKind = "coordination:result";
+    private const string Origin = "coordination:origin";
+
+    private static readonly JsonSerializerOptions Compact = new() { Encoder = AgentJson.Options.Encoder };
+
+    public static string Write(IEnumerable<ChatMessage> messages, Conversations? origins) =>
+        new JsonArray([.. messages.Select(message => Write(message, origins))]).ToJsonString(Compact);
+
+    public static IEnumerable<ChatMessage> Read(string part, Conversations origins)
+    {
+        foreach (var json in JsonElement.Parse(part).EnumerateArray())
+        {
+            var message = json.Deserialize<ChatMessage>(ChatJson.Options)!;
+            RecordedResponse.Unwrap(message.AdditionalProperties);
+            foreach (var (content, stored) in message.Contents.Zip(json.GetProperty("contents").EnumerateArray()))
+            {
+                Restore(content, stored, origins);
+            }
+
+            yield return message;
+        }
+    }
+
+    private static JsonNode Write(ChatMessage message, Conversations? origins)
+    {
+        var json = JsonSerializer.SerializeToNode(message, ChatJson.Options)!;
+        foreach (var (content, stored) in message.Contents.Zip(json["contents"]!.AsArray()))
+        {
+            if (ProviderItems.Write(content.RawRepresentation) is { } item)
+            {
+                stored![Item] = item;
+            }
+
+            if (content is FunctionResultContent { Result: { } result } && ToolResult.Write(result) is (var value, { } kind))
+            {
+                (stored!["result"], stored[ResultKind]) = (JsonSerializer.SerializeToNode(value), kind);
+            }
+
+            if (origins?.OriginOf(content)?.Model is { } model)
+            {
+                stored![Origin] = new JsonArray(model.Model, model.Provider, model.Endpoint);
+            }
+        }
+
+        return json;
+    }
+
+    private static void Restore(AIContent content, JsonElement stored, Conversations origins)
+    {
+        RecordedResponse.Unwrap(content.AdditionalProperties);
+        content.RawRepresentation = stored.TryGetProperty(Item, out var item) ? ProviderItems.Read(item) : null;
+        if (content is FunctionResultContent result && stored.TryGetProperty(ResultKind, out var kind))
+        {
+            result.Result = ToolResult.Read(stored.GetProperty("result"), kind.GetString());
+        }
+
+        if (stored.TryGetProperty(Origin, out var model))
+        {
+            origins.Restore(content, new ModelAddress(model[0].GetString(), model[1].GetString(), model[2].GetString()));
+        }
+    }
+}
