@@ -23,7 +23,7 @@ if (args is [_, _, var address])
 }
 else
 {
-    builder.Services.AddAgent<Listener>("listener");
+    builder.Services.AddAgent<Listener>("listener").AddAgent<Recaller>(Recaller.Contract);
 }
 
 builder.Services.ConfigureWorkers(workers =>

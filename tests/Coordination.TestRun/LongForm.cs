@@ -139,6 +139,7 @@ internal sealed record LongForm(string Name, string Says, string Program, IReadO
         new("overlap", "a test's own broker, stopped and killed", "Coordination.Testing.Tests", Part.Where("long=overlap")),
         new("overlap", "the sample's workers killed, and long chains of runs, on servers", EndToEnd, Part.Where("long=overlap")),
         new("overlap", "an existing service killed around every commit", "Coordination.Packages.Tests", Part.Where("long=overlap")),
+        new("overlap", "fifty conversations with killed hosts and workers", "Coordination.Telemetry.Tests", Part.Where("long=overlap")),
         new("overlap", "a frozen node of a broker cluster", "Coordination.Edges.Tests", Part.Where("long=overlap"))
         {
             NeedsContainers = true,
