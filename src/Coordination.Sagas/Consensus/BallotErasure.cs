@@ -27,9 +27,8 @@ internal static class BallotErasure
         work.Execute(
             new Statement(
                 $$"""
-                UPDATE {{sql.Table(
-                    "ballot_rejection"
-                )}} SET problems = '[{"code":"' || reason || '","path":"ballot","message":"{{Erased.Text}}"}]'
+                UPDATE {{sql.Table("ballot_rejection")}}
+                SET problems = '[{"code":"' || reason || '","path":"ballot","message":"{{Erased.Text}}"}]'
                 WHERE ballot_id = @ballot
                 """,
                 Id(ballotId)

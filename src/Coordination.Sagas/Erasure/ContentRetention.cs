@@ -44,7 +44,10 @@ internal sealed partial class ContentRetention(
         {
             if (await ExistsAsync(table, cancellationToken))
                 await units.ExecuteAsync(
-                    $"UPDATE coordination.{Sql.Raw(table)} SET problems = '[]' WHERE at < {before} AND problems <> '[]'",
+                    $"""
+                    UPDATE coordination.{Sql.Raw(table)} SET problems = '[]'
+                    WHERE at < {before} AND problems <> '[]'
+                    """,
                     cancellationToken
                 );
         }

@@ -24,8 +24,7 @@ internal static class ErasureRefusals
         Sql workers = $"""
             UNION ALL SELECT CASE status WHEN 'indoubt' THEN 1 ELSE 6 END, 'effect', run_id, effect_key FROM coordination.effect
               WHERE run_id {these} AND class <> 'pure' AND status IN ('open', 'unknown', 'accepted', 'indoubt')
-            UNION ALL SELECT 5, 'claim', run_id, step_id FROM coordination.step_claim
-              WHERE run_id {these} AND state <> 'done' AND owner IS NOT NULL AND expires_at > {Sql.Now}
+            UNION ALL SELECT 5, 'claim', run_id, step_id FROM ({ErasedClaims.Running(tree.Ids)}) AS running
             """;
         var found = await work.QueryAsync(
             $"""

@@ -41,14 +41,7 @@ internal static class JournalErasure
                 $"UPDATE coordination.erasure SET journal_fault = {fault}, journal_hash_before = {before}, journal_hash_after = {after} WHERE id = {id}"
             );
         work.Execute($"UPDATE coordination.effect SET scope = '', args_hash = '' WHERE run_id = {id}");
-        // An open claim has no worker here. Closing it fences a worker whose lease has expired.
-        work.Execute(
-            $$"""
-            UPDATE coordination.step_claim SET message = '{}', envelope = '{}', fairness_key = '', held = FALSE, held_places = NULL, cancel_requested = FALSE,
-              expires_at = CASE state WHEN 'done' THEN expires_at ELSE {{Sql.Now}} END, state = 'done'
-            WHERE run_id = {{id}}
-            """
-        );
+        work.Execute(ErasedClaims.Clear(id));
         return fault;
     }
 

@@ -76,13 +76,15 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             await LockAsync($"SELECT 1 FROM coordination.run WHERE run_id {ids:in} ORDER BY run_id FOR UPDATE");
             if (tree.Ballots.Count > 0 && await tables.HasAsync(work, "ballot", cancellationToken))
                 await LockAsync($"SELECT 1 FROM coordination.ballot WHERE ballot_id {ids:in} ORDER BY ballot_id FOR UPDATE");
-            if (await tables.HasAsync(work, "step_claim", cancellationToken))
-                await LockAsync($"SELECT 1 FROM coordination.step_claim WHERE run_id {ids:in} ORDER BY id FOR UPDATE");
-            // A reader of the feed holds this lock while it copies the history of a tree.
+            if (await tables.HasAsync(work, "effect_journal", cancellationToken))
+                await LockAsync(ErasedClaims.Lock(ids));
+            // A reader of the feed writes this row before it copies a run's history.
             await LockAsync(
                 $"""
-                SELECT pg_advisory_xact_lock(1717921124, hashtext(CAST(r.run_id AS text))) FROM coordination.run r
-                WHERE r.run_id {ids:in} AND NOT EXISTS (SELECT 1 FROM coordination.run_child c WHERE c.run_id = r.run_id)
+                INSERT INTO coordination.feed_run AS f (run_id, root_id, version, status, voting, copied, upto, due)
+                SELECT r.run_id, COALESCE(c.root_run_id, r.run_id), -1, lower(r.status), FALSE, 0, 0, FALSE
+                FROM coordination.run r LEFT JOIN coordination.run_child c ON c.run_id = r.run_id WHERE r.run_id {ids:in}
+                ON CONFLICT (run_id) DO UPDATE SET due = f.due RETURNING 1
                 """
             );
             tree = await ReadAsync(id, withDetached);

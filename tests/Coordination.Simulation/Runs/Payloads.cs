@@ -45,6 +45,8 @@ internal class Payloads : DispatchProxy
             case "TryGetPayload":
                 args![0] = payloads.GetValueOrDefault(method.GetGenericArguments()[0]);
                 return args[0] is not null;
+            case "HasPayloadType":
+                return payloads.ContainsKey((Type)args![0]!);
             case "AddOrUpdatePayload":
                 return payloads[method.GetGenericArguments()[0]] = ((Delegate)args![0]!).DynamicInvoke()!;
             default:
