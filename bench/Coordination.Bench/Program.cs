@@ -16,6 +16,7 @@ const string Usage = """
       waiting     how late a client hears that its run has ended
       memory      the memory of host and worker over time
       growth      how log, statements and allocations grow with the size of a run
+      chat        what a conversation of 100 and 1,000 turns stores and takes; no options
       erasure     how the time of an erasure grows with the number of runs; no options
       messages    messages and sagas, compared with hand-written code
       effects     what the journal adds to an effect
@@ -41,6 +42,7 @@ return await (
         ["waiting", .. var rest] => PeersCommand.RunAsync(Subject.Waiting, rest),
         ["memory", .. var rest] => PeersCommand.RunAsync(Subject.Memory, rest),
         ["growth", .. var rest] => GrowthCommand.RunAsync(rest),
+        ["chat"] => SucceedAsync(ConversationGrowth.RunAsync()),
         ["erasure"] => SucceedAsync(ErasureGrowth.RunAsync()),
         ["messages", .. var rest] => MessagesCommand.RunAsync(rest),
         ["effects", .. var rest] => EffectsCommand.RunAsync(rest),

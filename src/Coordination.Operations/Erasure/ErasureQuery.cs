@@ -62,13 +62,21 @@ internal sealed class ErasureQuery
         var matches = Sql.Join(" INTERSECT ", clauses.Where(clause => clause.Field != "tenant").Select(Matches));
         var rows = await units.QueryAsync(
             $"""
-            SELECT DISTINCT m.id, m.tenant, m.kind, COALESCE(c.parent_run_id, b.run_id) AS parent FROM ({matches}) AS m
+            SELECT DISTINCT m.id, m.tenant, m.kind, COALESCE(c.parent_run_id, b.run_id) AS parent, t.conversation_id
+            FROM ({matches}) AS m LEFT JOIN coordination.conversation_turn t ON t.run_id = m.id
             LEFT JOIN coordination.run r ON r.run_id = m.id
             LEFT JOIN coordination.run_child c ON c.run_id = m.id
             LEFT JOIN coordination.ballot b ON b.ballot_id = m.id AND m.kind = 'ballot'
             WHERE COALESCE(r.accepted_at, b.opened_at, {asOf}) <= {asOf} ORDER BY m.id
             """,
-            row => (Id: row.Id("id"), Tenant: row.Text("tenant"), IsBallot: row.Text("kind") == "ballot", Parent: row.IdOrNull("parent")),
+            row =>
+                (
+                    Id: row.Id("id"),
+                    Tenant: row.Text("tenant"),
+                    IsBallot: row.Text("kind") == "ballot",
+                    Parent: row.IdOrNull("parent"),
+                    Conversation: row.IdOrNull("conversation_id")
+                ),
             cancellationToken
         );
         var runs = rows.Where(row => !row.IsBallot).Select(row => (row.Id, row.Tenant)).ToHashSet();
@@ -76,6 +84,7 @@ internal sealed class ErasureQuery
         [
             .. rows.Where(row => tenants?.Contains(row.Tenant) is not false)
                 .Where(row => row.Parent is not { } parent || !runs.Contains((parent, row.Tenant)))
+                .DistinctBy(row => (row.Conversation ?? row.Id, row.IsBallot))
                 .Select(row => row.IsBallot ? new OperationTarget { Ballot = row.Id } : new OperationTarget { Run = row.Id }),
             .. unaccepted.OfType<Guid>().Except(rows.Select(row => row.Id)).Select(id => new OperationTarget { Run = id }),
         ];
@@ -104,13 +113,31 @@ internal sealed class ErasureQuery
     private static Sql Matches(QueryClause clause)
     {
         if (clause.Field == "label")
-            return $"SELECT run_id AS id, tenant, kind FROM coordination.run_label WHERE label {clause.Values:in}";
+            return WithLabel(clause.Values);
         Sql runs = $"SELECT run_id AS id, tenant, 'run' AS kind FROM coordination.run";
         if (clause.Field == "scope")
             return $"{runs} WHERE business_scope {clause.Values:in}";
         return $"""
             SELECT id, tenant, kind FROM ({runs} WHERE requester {clause.Values:in}
               UNION ALL SELECT ballot_id, tenant, 'ballot' FROM coordination.ballot WHERE requester {clause.Values:in}) AS requested
+            """;
+    }
+
+    /// <summary>
+    /// Selects by label. The label of one turn stands for all turns, also when their conversation has been deleted. A conversation keeps its labels even if its turns
+    /// were rejected, or retention has deleted their runs.
+    /// </summary>
+    private static Sql WithLabel(IEnumerable<string> labels)
+    {
+        var ofConversation = Sql.Of(sql => sql.IsSqlite ? "json_each(c.labels)" : "json_array_elements_text(CAST(c.labels AS json))");
+        return $"""
+            SELECT id, tenant, kind FROM (SELECT run_id AS id, tenant, kind FROM coordination.run_label WHERE label {labels:in}
+              UNION ALL SELECT run_id, tenant, kind FROM coordination.run_label WHERE (tenant, label) IN (
+                SELECT o.tenant, o.label FROM coordination.run_label l JOIN coordination.run_label o ON o.run_id = l.run_id
+                WHERE l.label {labels:in} AND o.label LIKE 'conversation=________-____-____-____-____________')
+              UNION ALL SELECT t.run_id, c.tenant, 'run' FROM coordination.conversation c
+              JOIN coordination.conversation_turn t ON t.conversation_id = c.id AND t.number = 1
+              WHERE EXISTS (SELECT 1 FROM {ofConversation} AS l WHERE l.value {labels:in})) AS labelled
             """;
     }
 

@@ -15,11 +15,18 @@ internal sealed partial class ContentRetention(
     private const int PageSize = 200;
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan FullSweepInterval = TimeSpan.FromDays(1);
+    private static readonly Sql IsNoTurn = $"NOT EXISTS (SELECT 1 FROM coordination.conversation_turn t WHERE t.run_id = s.run_id)";
     private static readonly Source[] Sources =
     [
-        new("run", "run_id", "accepted_at", "TRUE"),
-        new("ballot", "ballot_id", "opened_at", "TRUE"),
-        new("effect_journal", "run_id", "at", "seq = 1"),
+        new(
+            "conversation",
+            $"(SELECT t.run_id FROM coordination.conversation_turn t WHERE t.conversation_id = s.id AND t.number = 1)",
+            $"s.active_at",
+            $"TRUE"
+        ),
+        new("run", $"s.run_id", $"s.accepted_at", IsNoTurn),
+        new("ballot", $"s.ballot_id", $"s.opened_at", $"TRUE"),
+        new("effect_journal", $"s.run_id", $"s.at", $"s.seq = 1 AND {IsNoTurn}"),
     ];
 
     private readonly Eraser eraser = new(units);
@@ -72,7 +79,7 @@ internal sealed partial class ContentRetention(
 
     private async Task<int> SweepAsync(Source source, DateTimeOffset before, CancellationToken cancellationToken)
     {
-        var (id, at) = (Sql.Raw($"s.{source.Id}"), Sql.Raw($"s.{source.Time}"));
+        var (id, at) = (source.Id, source.Time);
         var position = (At: erasedUntil.GetValueOrDefault(source, DateTimeOffset.UnixEpoch), Id: Guid.Empty);
         DateTimeOffset? firstLeft = null;
         HashSet<Guid> left = [];
@@ -82,9 +89,8 @@ internal sealed partial class ContentRetention(
             await units.QueryAsync(
                 $"""
                 SELECT {at} AS at, {id} AS id FROM coordination.{Sql.Raw(source.Table)} s
-                WHERE {Sql.Raw(
-                    source.Condition
-                )} AND {at} < {before} AND {at} >= {position.At} AND ({at}, {id}) > ({position.At}, {position.Id})
+                WHERE {source.Condition} AND {at} < {before} AND {at} >= {position.At}
+                  AND ({at}, {id}) > ({position.At}, {position.Id})
                   AND NOT EXISTS (SELECT 1 FROM coordination.erasure e WHERE e.id = {id})
                 ORDER BY {at}, {id} LIMIT {PageSize}
                 """,
@@ -157,5 +163,5 @@ internal sealed partial class ContentRetention(
     private partial void LogFault(string fault);
 
     /// <summary>A table in which content is found by age, with the columns of its id and its indexed start time.</summary>
-    private sealed record Source(string Table, string Id, string Time, string Condition);
+    private sealed record Source(string Table, Sql Id, Sql Time, Sql Condition);
 }

@@ -29,6 +29,7 @@ internal static class ErasureRefusals
         var found = await work.QueryAsync(
             $"""
             SELECT 2 AS rank, 'run' AS cause, run_id AS id, '' AS name FROM coordination.run WHERE run_id {these} AND ended_at IS NULL
+            UNION ALL SELECT 2, 'run', run_id, '' FROM coordination.conversation_turn WHERE run_id {these} AND status = 'open'
             UNION ALL SELECT 3, 'compensation', run_id, '' FROM coordination.run WHERE run_id {these} AND ending LIKE '%"undoUntil":%'
             UNION ALL SELECT 7, 'lock', run_id, '' FROM coordination.lock_request WHERE run_id {these}
             UNION ALL SELECT CASE WHEN created_at > {-SettlingTime:fromNow} THEN 9 ELSE 8 END, 'message', group_id, message_type

@@ -20,6 +20,8 @@ internal static class RunErasure
         Sql isText = $"run_id {these} AND type IN ('text', 'replaced', 'dropped', 'expired')";
         Sql[] statements =
         [
+            $"DELETE FROM coordination.conversation WHERE id IN ({ConversationsOf(tree.Runs)})",
+            $"DELETE FROM coordination.conversation_turn WHERE conversation_id IN ({ConversationsOf(tree.Runs)})",
             $"DELETE FROM coordination.run_step WHERE run_id {these}",
             $"DELETE FROM coordination.run_message WHERE run_id {these}",
             $"DELETE FROM coordination.run_label WHERE run_id {these}",
@@ -47,6 +49,9 @@ internal static class RunErasure
             work.Execute($"DELETE FROM coordination.dead_letter WHERE group_id IS NULL AND {position} > 0");
         }
     }
+
+    public static Sql ConversationsOf(IEnumerable<Guid> runs) =>
+        $"SELECT conversation_id FROM coordination.conversation_turn WHERE run_id {runs:in}";
 
     /// <summary>Returns the statements that erase a run's row and history; none if the id has no run.</summary>
     private static async Task<IReadOnlyList<Sql>> ChangesAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken)

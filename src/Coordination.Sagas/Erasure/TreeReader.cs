@@ -12,6 +12,12 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
           set_config('jit', 'off', TRUE), set_config('plan_cache_mode', 'force_generic_plan', TRUE)
         """;
 
+    // Later answers repeat earlier turns, so all turns of a conversation belong to the tree of its first one.
+    private static readonly Sql Turns = $"""
+        coordination.conversation_turn f
+        JOIN coordination.conversation_turn t ON t.conversation_id = f.conversation_id AND f.number = 1 AND t.number > 1
+        """;
+
     public async Task<ErasureTree> ReadAsync(Guid id, bool withDetached)
     {
         if (!work.Dialect.IsSqlite)
@@ -74,6 +80,7 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
         {
             await work.QueryAsync(exclusive, _ => 1, cancellationToken);
             await LockAsync($"SELECT 1 FROM coordination.run WHERE run_id {ids:in} ORDER BY run_id FOR UPDATE");
+            await LockAsync($"SELECT 1 FROM coordination.conversation WHERE id IN ({RunErasure.ConversationsOf(ids)}) FOR UPDATE");
             if (tree.Ballots.Count > 0 && await tables.HasAsync(work, "ballot", cancellationToken))
                 await LockAsync($"SELECT 1 FROM coordination.ballot WHERE ballot_id {ids:in} ORDER BY ballot_id FOR UPDATE");
             if (await tables.HasAsync(work, "effect_journal", cancellationToken))
@@ -119,6 +126,8 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             UNION ALL SELECT origin_run_id, run_id, kind FROM coordination.run_chain WHERE (run_id {these} AND kind <> 'detached') OR origin_run_id {these}
             UNION ALL SELECT original_run_id, run_id, 'rerun' FROM coordination.run_rerun WHERE run_id {these} OR original_run_id {these}
             UNION ALL SELECT joined_run_id, run_id, 'join' FROM coordination.run_join WHERE run_id {these} OR joined_run_id {these}
+            UNION ALL SELECT f.run_id, t.run_id, 'turn' FROM {Turns} WHERE t.run_id {these}
+            UNION ALL SELECT f.run_id, t.run_id, 'turn' FROM {Turns} WHERE f.run_id {these}
             {Sql.If(hasBallots, ballots)}
             """,
             row => new Link(row.Id("upper_id"), row.Id("lower_id"), row.Text("kind")),
@@ -145,6 +154,8 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             SELECT run_id AS id, 'run' AS kind, 0 AS rank, tenant, ended_at FROM coordination.run WHERE run_id {these}
             UNION ALL SELECT id, 'erasure', 1, tenant, NULL FROM coordination.erasure WHERE id {these}
             UNION ALL SELECT run_id, 'label', 1, tenant, run_ended_at FROM coordination.run_label WHERE run_id {these}
+            UNION ALL SELECT t.run_id, 'turn', 2, c.tenant, t.ended_at FROM coordination.conversation_turn t
+              JOIN coordination.conversation c ON c.id = t.conversation_id WHERE t.run_id {these}
             UNION ALL SELECT run_id, 'rejection', 4, tenant, NULL FROM coordination.run_rejection WHERE run_id {these}
             {Sql.If(hasBallots, ballots)}
             {Sql.If(hasJournals, journals)}

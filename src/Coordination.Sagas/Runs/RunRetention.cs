@@ -46,6 +46,11 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, Time, cancellationToken);
         }
 
+        while (await ConversationRetention.RemoveAsync(units, options.KeepConversations, cancellationToken))
+        {
+            await Task.Delay(Pause, Time, cancellationToken);
+        }
+
         while (await RemoveRefusalsAsync(cancellationToken) == Batch)
         {
             await Task.Delay(Pause, Time, cancellationToken);

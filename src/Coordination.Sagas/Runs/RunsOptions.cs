@@ -94,6 +94,9 @@ public sealed class RunsOptions
     /// <summary>The retention period of the text that a step has published, from its last part. 1 min to 10 years. The text is also deleted with its run.</summary>
     public TimeSpan KeepFeed { get; set; } = TimeSpan.FromDays(1);
 
+    /// <summary>The retention period of a conversation's history, state and turns, from its last turn. 1 day to 10 years.</summary>
+    public TimeSpan KeepConversations { get; set; } = TimeSpan.FromDays(400);
+
     /// <summary>
     /// The time after which the content of a finished run tree or ballot is erased, while its statuses, effects and costs stay. 1 min to 10 years. With null, the
     /// default, nothing is erased by age.
@@ -162,6 +165,7 @@ public sealed class RunsOptions
         Range(nameof(KeepEnded), KeepEnded, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         Range(nameof(KeepEffects), KeepEffects, TimeSpan.FromDays(31), TimeSpan.FromDays(3_660));
         Range(nameof(KeepFeed), KeepFeed, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3_653));
+        Range(nameof(KeepConversations), KeepConversations, TimeSpan.FromDays(1), TimeSpan.FromDays(3_653));
         if (KeepContent is { } keepContent)
             Range(nameof(KeepContent), keepContent, TimeSpan.FromMinutes(1), TimeSpan.FromDays(3_653));
         if (!Enum.IsDefined(Loops))

@@ -27,6 +27,7 @@ public abstract class An_erasure(bool onServers)
     {
         await using var insurer = await Insurer.StartAsync(onServers);
         var claims = await Task.WhenAll(insurer.ClaimAsync(Customer), insurer.ClaimAsync("bystander"));
+        await Task.WhenAll(insurer.ChatAsync(Customer), insurer.ChatAsync("bystander"));
         var failed = await insurer.RunAsync(Customer, "fail");
         await insurer.Runs.WaitAsync(
             await insurer.Runs.RunAgainAsync(failed.RunId, "fail", cancellationToken: Token),
@@ -126,7 +127,12 @@ public abstract class An_erasure(bool onServers)
     public async Task By_age_covers_ballots_and_the_journals_of_deleted_runs_and_leaves_younger_runs()
     {
         await using var insurer = await Insurer.StartAsync(onServers);
-        await Task.WhenAll(insurer.ClaimAsync(Customer), insurer.RunAsync("payee", "pay"), insurer.RunAsync("service", "ask"));
+        await Task.WhenAll(
+            insurer.ClaimAsync(Customer),
+            insurer.ChatAsync(Customer),
+            insurer.RunAsync("payee", "pay"),
+            insurer.RunAsync("service", "ask")
+        );
         await insurer.IdleAsync();
         await insurer.QueryAsync(
             "DELETE FROM coordination.run_history WHERE run_id IN (SELECT run_id FROM coordination.run WHERE name = 'pay')"
@@ -135,13 +141,31 @@ public abstract class An_erasure(bool onServers)
         var young = await insurer.RunAsync("service", "ask");
         await insurer.IdleAsync();
 
-        (await insurer.Get<ContentRetention>().SweepAsync(young.EndedAt!.Value, Token)).ShouldBe(3);
+        (await insurer.Get<ContentRetention>().SweepAsync(young.EndedAt!.Value, Token)).ShouldBe(4);
 
         (await MarkerScan.FindAsync(insurer.Connection, Customer)).ShouldBe(["shared_record.value"]);
         (await insurer.QueryAsync("SELECT scope FROM coordination.effect WHERE scope <> ''")).ShouldBeEmpty();
         (await insurer.QueryAsync("SELECT calls, usd FROM coordination.spend_day WHERE requester = 'service'")).ShouldBe(["1 120"]);
         (await insurer.Get<ContentRetention>().SweepAsync(young.EndedAt.Value.AddSeconds(1), Token)).ShouldBe(1);
         await ShouldVerifyAsync(insurer);
+    }
+
+    [Fact]
+    public async Task Finds_the_turns_of_a_conversation_that_retention_has_deleted()
+    {
+        await using var insurer = await Insurer.StartAsync(onServers);
+        await Task.WhenAll(insurer.ChatAsync(Customer), insurer.ChatAsync("bystander"));
+        await insurer.IdleAsync();
+        await insurer
+            .Get<IUnitOfWorkFactory>()
+            .ExecuteAsync($"UPDATE coordination.conversation SET active_at = {DateTimeOffset.UnixEpoch} WHERE key = {Customer}", Token);
+
+        await insurer.Get<Sagas.Runs.RunRetention>().SweepAsync(Token);
+
+        (await insurer.QueryAsync("SELECT key FROM coordination.conversation")).ShouldBe(["bystander"]);
+        (await insurer.QueryAsync("SELECT count(*) FROM coordination.conversation_turn")).ShouldBe(["3"]);
+        (await insurer.Get<ErasureClient>().EraseLabelAsync("customer", Customer, null, Token)).Runs.ShouldBe(3);
+        (await MarkerScan.FindAsync(insurer.Connection, Customer)).ShouldBeEmpty();
     }
 
     private static async Task ShouldVerifyAsync(Insurer insurer)

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Monitor;
 using Coordination.Persistence;
@@ -19,6 +20,7 @@ namespace Coordination.Host.Tests.Erasure;
 internal sealed class Insurer(WebApplication app, DbConnection connection, DirectoryInfo folder) : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly AgentContract<Job, Job> Chat = new("adviser");
     private static readonly string[] Voters = ["coverage", "fraud", "pricing"];
 
     public DbConnection Connection => connection;
@@ -49,7 +51,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
         );
         builder.Services.AddRunClient().AddSingleton<Payments>().AddModelPrice("echo", new ModelPrice(1_000_000, 2_000_000));
         builder.Services.AddAgent<Handler>("handler", agent => (agent.KeepPrompts, agent.WaitInPlace) = (true, TimeSpan.Zero));
-        builder.Services.AddAgent<Clerk>("clerk");
+        builder.Services.AddAgent<Clerk>("clerk").AddAgent<Adviser>(Chat);
         foreach (var voter in Voters)
             builder.Services.AddVoter<Reviewer>(voter);
         builder.Services.AddCoordinationMonitor(monitor => monitor.AllowAnonymous([.. MonitorRoles.All]));
@@ -95,6 +97,20 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
         (await Runs.WaitAsync(run, Patience, Token)).Status.ShouldBe("completed");
         (await Runs.WatchAsync(run, cancellationToken: Token).ToListAsync(Token)).ShouldContain(one => one.Text == customer);
         return run;
+    }
+
+    /// <summary>Has a conversation of three turns. Only the last one has the customer's label.</summary>
+    public async Task ChatAsync(string customer)
+    {
+        foreach (var turn in Enumerable.Range(1, 3))
+        {
+            var options = turn < 3 ? null : new SubmitOptions { Labels = [new("customer", customer)] };
+            await Runs.WaitAsync(
+                await Runs.Conversation(Chat, customer).SendAsync(new(customer, "chat"), $"{customer}-{turn}", options, Token),
+                Patience,
+                Token
+            );
+        }
     }
 
     public Task<Guid> SubmitAsync(string customer, string task) =>
@@ -197,6 +213,17 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
                     throw new PermanentFailure($"{name} is not insured.");
             }
             return name;
+        }
+    }
+
+    internal sealed class Adviser : IAgent<Job, Job>
+    {
+        public async Task<Job> ExecuteAsync(Job input, AgentContext context, CancellationToken cancellationToken)
+        {
+            context.Conversation.History.Add(new(ChatRole.User, input.Customer));
+            context.Conversation.History.AddMessages(await context.Ask(new Echo(), context.Conversation.History));
+            context.Conversation.State<string>().Set(input.Customer);
+            return input;
         }
     }
 
