@@ -90,7 +90,9 @@ BEGIN
     SELECT t.conversation_id, t.number INTO turn FROM coordination.conversation_turn t WHERE t.run_id = of_run AND t.admitted;
     RETURN QUERY SELECT c.* FROM coordination.conversation c
         WHERE c.id = turn.conversation_id AND c.settled_turn + 1 = turn.number AND strpos(of_step, '~') = 0
-            AND coordination.is_assigned(of_run, of_step, of_attempt, FALSE, c.agent_type, c.tenant);
+            -- Only teams are confined. The check needs the ballots' table, which an application without teams may lack.
+            AND CASE WHEN left(CAST(SESSION_USER AS text), 5) <> 'team-' THEN TRUE
+                ELSE coordination.is_assigned(of_run, of_step, of_attempt, FALSE, c.agent_type, c.tenant) END;
 END $function$;
 
 CREATE OR REPLACE FUNCTION coordination.conversation_owner(of_tenant text)
@@ -145,7 +147,7 @@ BEGIN
         ORDER BY t.number LIMIT least(most, 1000);
 END $function$;
 
-CREATE OR REPLACE FUNCTION coordination.conversation_send(of_tenant text, of_type text, of_key text, of_message text, new_run uuid, new_input text, new_labels text[], OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)
+CREATE OR REPLACE FUNCTION coordination.conversation_send(of_tenant text, of_type text, of_key text, of_message text, nonce uuid, new_input text, new_labels text[], OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)
  RETURNS record
  LANGUAGE plpgsql
  SECURITY DEFINER
@@ -154,6 +156,8 @@ AS $function$
 DECLARE
     caller text;
     locked record;
+    -- The id is derived, so that a team cannot name another's run as its turn.
+    new_run uuid := left(encode(sha256(convert_to('turn ' || nonce, 'UTF8')), 'hex'), 32);
 BEGIN
     PERFORM coordination.require_right('INSERT', 'conversation_turn');
     IF (length(of_type) <= 100 AND length(of_key) BETWEEN 1 AND 200 AND length(of_message) BETWEEN 1 AND 200

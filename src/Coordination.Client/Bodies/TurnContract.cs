@@ -2,7 +2,10 @@ using Coordination.Contracts.V1;
 
 namespace Coordination.Client;
 
-/// <summary>The contract of a conversation's turn. Workers of earlier releases would run it without its history. They do not support this contract, so they leave it to others.</summary>
+/// <summary>
+/// The contract of a conversation's turn. Workers of earlier releases would run it without its history. They do not support this contract, so
+/// they leave it to others.
+/// </summary>
 internal static class TurnContract
 {
     public const string Prefix = "coordination.turn.";

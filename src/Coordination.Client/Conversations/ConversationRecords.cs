@@ -1,10 +1,17 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Coordination.Client;
 
 /// <summary>Identifies a conversation among those of the caller's team.</summary>
 internal sealed record ConversationKey(string Tenant, string AgentType, string Key);
 
 /// <summary>A message on its way into a conversation. The input is JSON, and a label is <c>key=value</c>.</summary>
-internal sealed record NewTurn(ConversationKey To, string MessageId, Guid RunId, string Input, IReadOnlyList<string> Labels);
+internal sealed record NewTurn(ConversationKey To, string MessageId, Guid Nonce, string Input, IReadOnlyList<string> Labels)
+{
+    /// <summary>The function <c>conversation_send</c> derives the same id, so that a team cannot name another's run as its turn.</summary>
+    public Guid RunId => new(SHA256.HashData(Encoding.UTF8.GetBytes($"turn {Nonce}")).AsSpan(0, 16), bigEndian: true);
+}
 
 /// <summary>What became of a message. The outcomes are those of the database function <c>conversation_send</c>.</summary>
 internal sealed record SentTurn(string Outcome, Guid? ConversationId, Guid? RunId, IReadOnlyList<string> Labels)

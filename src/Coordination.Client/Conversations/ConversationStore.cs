@@ -2,7 +2,10 @@ using Coordination.Persistence;
 
 namespace Coordination.Client;
 
-/// <summary>What clients and workers do in the tables <c>conversation</c> and <c>conversation_turn</c>. The current turn is the one after <c>settled_turn</c>.</summary>
+/// <summary>
+/// What clients and workers do in the tables <c>conversation</c> and <c>conversation_turn</c>. The current turn is the one after
+/// <c>settled_turn</c>.
+/// </summary>
 internal abstract class ConversationStore
 {
     private static readonly ConversationStore Postgres = new PostgresConversationStore();
@@ -23,7 +26,10 @@ internal abstract class ConversationStore
     /// <summary>Numbers and stores a turn. The conversation stays locked until the unit of work ends, which must commit only a stored turn.</summary>
     public abstract Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken);
 
-    /// <summary>Deletes a conversation, and returns the runs to cancel; null if it does not exist. The host rejects the submissions that are still in transit.</summary>
+    /// <summary>
+    /// Deletes a conversation, and returns the runs to cancel; null if it does not exist. The host rejects the submissions that are still in
+    /// transit.
+    /// </summary>
     public abstract Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken);
 
     /// <summary>Returns the history and the state for an attempt; null unless its run is the current turn of a conversation.</summary>
@@ -63,7 +69,9 @@ internal abstract class ConversationStore
 
     protected abstract Sql Load(StepCommand command);
 
-    /// <summary>Selects the parts of the history before a run's turn <c>t</c> of the conversation <c>c</c>, and last the turn with the state as its content.</summary>
+    /// <summary>
+    /// Selects the parts of the history before a run's turn <c>t</c> of the conversation <c>c</c>, and last the turn with the state as its content.
+    /// </summary>
     protected static Sql Before(Guid runId, Sql condition) =>
         $"""
             WITH turn AS (

@@ -8,7 +8,7 @@ internal sealed class PostgresConversationStore : ConversationStore
     public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
     {
         var results = await work.QueryAsync(
-            $"SELECT * FROM coordination.conversation_send({Arguments(turn.To)}, {turn.MessageId}, {turn.RunId}, {turn.Input}, {turn.Labels})",
+            $"SELECT * FROM coordination.conversation_send({Arguments(turn.To)}, {turn.MessageId}, {turn.Nonce}, {turn.Input}, {turn.Labels})",
             row => new SentTurn(row.Text("outcome"), row.IdOrNull("of_conversation"), row.IdOrNull("of_run"), row.Texts("all_labels")),
             cancellationToken
         );

@@ -12,9 +12,8 @@ internal sealed class SqliteConversationStore : ConversationStore
             $"""
             SELECT c.id, c.last_turn, c.labels, t.run_id, t.input = {turn.Input} AS is_same,
               (SELECT count(*) FROM conversation_turn o WHERE o.conversation_id = c.id AND o.number > c.settled_turn AND o.status = 'open') AS backlog
-            FROM conversation c LEFT JOIN conversation_turn t ON t.conversation_id = c.id AND t.message_id = {turn.MessageId} WHERE {Is(
-                turn.To
-            )}
+            FROM conversation c LEFT JOIN conversation_turn t ON t.conversation_id = c.id AND t.message_id = {turn.MessageId}
+            WHERE {Is(turn.To)}
             """,
             row =>
                 (
@@ -88,9 +87,8 @@ internal sealed class SqliteConversationStore : ConversationStore
         $"""
             SELECT t.conversation_id, t.number, t.run_id, t.message_id, t.status, t.input, t.reply, t.sent_at, t.ended_at, c.settled_turn
             FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id
-            WHERE {Is(
-                key
-            )} AND t.number < {before} AND t.number > max({after}, CASE WHEN {newest} THEN min({before} - 1, c.last_turn) - {limit} ELSE 0 END)
+            WHERE {Is(key)} AND t.number < {before}
+              AND t.number > max({after}, CASE WHEN {newest} THEN min({before} - 1, c.last_turn) - {limit} ELSE 0 END)
             ORDER BY t.number LIMIT {limit}
             """;
 

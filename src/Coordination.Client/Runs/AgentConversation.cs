@@ -4,7 +4,10 @@ using Coordination.Persistence;
 
 namespace Coordination.Workers;
 
-/// <summary>A conversation with an agent. Each message is one run, called a turn. Turns run one at a time, and each gets the history and the state that earlier ones left.</summary>
+/// <summary>
+/// A conversation with an agent. Each message is one run, called a turn. Turns run one at a time, and each gets the history and the state that
+/// earlier ones left.
+/// </summary>
 /// <typeparam name="TInput">The agent's input.</typeparam>
 /// <typeparam name="TOutput">The agent's output.</typeparam>
 public sealed partial class AgentConversation<TInput, TOutput>
@@ -37,7 +40,9 @@ public sealed partial class AgentConversation<TInput, TOutput>
     /// <summary>Stores a message as the next turn. It needs only the database, and turns run in the order in which these calls commit.</summary>
     /// <remarks>Inside a step, the message is sent once, and its run is detached from the step's run.</remarks>
     /// <param name="input">The agent's input, up to 1 MB as JSON.</param>
-    /// <param name="messageId">Identifies the message within the conversation: 1 to 200 characters. Repeating it returns the same turn and starts nothing.</param>
+    /// <param name="messageId">
+    /// Identifies the message within the conversation: 1 to 200 characters. Repeating it returns the same turn and starts nothing.
+    /// </param>
     /// <param name="options">The requester, priority, fairness key and labels. Later turns keep the labels, and a conversation can have 7.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <returns>The turn's run. After retention has deleted the run, <see cref="GetTurnsAsync"/> still has its reply.</returns>
@@ -57,7 +62,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
         ConversationRules.CheckInput(json);
         var plan = PlanBuilder.OneStep(contract, input, configure);
         plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(plan.Steps[0].Contract!) }] };
-        var turn = new NewTurn(identity, messageId, Guid.CreateVersion7(), json, SubmitRules.LabelsOf(options) ?? []);
+        var turn = new NewTurn(identity, messageId, Guid.NewGuid(), json, SubmitRules.LabelsOf(options) ?? []);
         return new(
             await CurrentStep.OnceAsync(
                 $"message to a conversation with '{identity.AgentType}'",

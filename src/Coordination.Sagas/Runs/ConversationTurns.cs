@@ -39,7 +39,8 @@ internal sealed record OpenTurn(Guid ConversationId, int Number, Guid RunId, str
 }
 
 /// <summary>
-/// The host's side of conversations. Admitting and ending a turn both lock the conversation, so either the end finds the next run and wakes it, or the next run
+/// The host's side of conversations. Admitting and ending a turn both lock the conversation, so either the end finds the next run and wakes it,
+/// or the next run
 /// finds that it is current.
 /// </summary>
 internal static class ConversationTurns
@@ -145,9 +146,8 @@ internal static class ConversationTurns
         work.Execute(
             $"""
             UPDATE coordination.conversation_turn
-            SET status = {EnumNames.Of(
-                end.Status
-            )}, ended_at = {Sql.Now}, reply = {reply}, state = NULL, added = CASE WHEN {adopts} THEN added END
+            SET status = {EnumNames.Of(end.Status)}, ended_at = {Sql.Now},
+              reply = {reply}, state = NULL, added = CASE WHEN {adopts} THEN added END
             WHERE run_id = {turn.RunId}
             """
         );

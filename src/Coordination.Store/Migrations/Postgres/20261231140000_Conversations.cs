@@ -46,16 +46,20 @@ internal sealed class Conversations : Migration
                 SELECT t.conversation_id, t.number INTO turn FROM coordination.conversation_turn t WHERE t.run_id = of_run AND t.admitted;
                 RETURN QUERY SELECT c.* FROM coordination.conversation c
                     WHERE c.id = turn.conversation_id AND c.settled_turn + 1 = turn.number AND strpos(of_step, '~') = 0
-                        AND coordination.is_assigned(of_run, of_step, of_attempt, FALSE, c.agent_type, c.tenant);
+                        -- Only teams are confined. The check needs the ballots' table, which an application without teams may lack.
+                        AND CASE WHEN left(CAST(SESSION_USER AS text), 5) <> 'team-' THEN TRUE
+                            ELSE coordination.is_assigned(of_run, of_step, of_attempt, FALSE, c.agent_type, c.tenant) END;
             END $$;
 
             CREATE FUNCTION coordination.conversation_send(
-                of_tenant text, of_type text, of_key text, of_message text, new_run uuid, new_input text, new_labels text[],
+                of_tenant text, of_type text, of_key text, of_message text, nonce uuid, new_input text, new_labels text[],
                 OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)
             LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             DECLARE
                 caller text;
                 locked record;
+                -- The id is derived, so that a team cannot name another's run as its turn.
+                new_run uuid := left(encode(sha256(convert_to('turn ' || nonce, 'UTF8')), 'hex'), 32);
             BEGIN
                 PERFORM coordination.require_right('INSERT', 'conversation_turn');
                 IF (length(of_type) <= 100 AND length(of_key) BETWEEN 1 AND 200 AND length(of_message) BETWEEN 1 AND 200
@@ -96,7 +100,8 @@ internal sealed class Conversations : Migration
                 END IF;
             END $$;
 
-            CREATE FUNCTION coordination.conversation_read(of_tenant text, of_type text, of_key text, above integer, below integer, most integer, newest boolean)
+            CREATE FUNCTION coordination.conversation_read(
+                of_tenant text, of_type text, of_key text, above integer, below integer, most integer, newest boolean)
             RETURNS TABLE (conversation_id uuid, number integer, run_id uuid, message_id text, status text, input text, reply text,
                 sent_at timestamptz, ended_at timestamptz, settled_turn integer)
             LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$

@@ -1,0 +1,77 @@
+using Coordination.Client;
+using Coordination.Sagas.Runs;
+using Coordination.Testing;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Coordination.Host.Tests.Conversations;
+
+[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
+[Collection(OnTheStreet.Name)]
+public sealed class A_conversation_of_a_team(Street street)
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Is_closed_to_other_teams()
+    {
+        await street.AddAsync("scribes", "--agents", "scribe");
+        await street.StartAsync("scribes", services => services.AddAgent<Scribe>(Scribe.Contract));
+        await Eventually.Until(
+            async () => (await street.Shop.GetAgentTypesAsync(Token)).Contains("scribe"),
+            Street.Patience,
+            "the agent",
+            Token
+        );
+        var blue = street.Blue.GetRequiredService<RunClient>();
+        var (own, other) = (street.Shop.Conversation(Scribe.Contract, "17"), blue.Conversation(Scribe.Contract, "17"));
+        await using var blueLogin = NpgsqlDataSource.Create(street.Logins["blue"].Database);
+        await using var shopLogin = NpgsqlDataSource.Create(street.Logins["shop"].Database);
+        await using var agentLogin = NpgsqlDataSource.Create(street.Logins["scribes"].Database);
+        var first = await own.SendAsync(new("secret"), "1", null, Token);
+        var waiting = await own.SendAsync(new("wait"), "2", null, Token);
+        var queued = await own.SendAsync(new("read"), "3", null, Token);
+        await Eventually.Until(async () => await agentLogin.ReadAsync(Load(waiting)) is [_, _], Street.Patience, "the second turn", Token);
+
+        // The same key is another conversation.
+        (await other.GetTurnsAsync(cancellationToken: Token)).ShouldBeEmpty();
+        (await blue.WaitAsync(await other.SendAsync(new("b"), "1", null, Token), Street.Patience, Token)).Value.ShouldBe("1:b");
+        (await other.DeleteAsync(Token)).ShouldBeTrue();
+        await Should.ThrowAsync<InvalidOperationException>(() =>
+            blue.Conversation(Scribe.Contract, "17", "acme").SendAsync(new("b"), "1", null, Token)
+        );
+
+        // Only the agent's team reaches the history, and only during the current turn.
+        await blueLogin.ShouldRefuseAsync("SELECT input FROM coordination.conversation_turn");
+        (await blueLogin.ReadAsync(Load(waiting))).ShouldBeEmpty();
+        (await agentLogin.ReadAsync($"{Load(first)} UNION ALL {Load(queued)}")).ShouldBeEmpty();
+        await blueLogin.ReadAsync(Propose("'[]'"));
+        (await Should.ThrowAsync<PostgresException>(() => agentLogin.ReadAsync(Propose("repeat('x', 8388609)")))).Message.ShouldContain(
+            "8 MB"
+        );
+        await street.Shop.SendAsync(waiting, "go", "", null, Token);
+        (await street.Shop.WaitAsync(queued, Street.Patience, Token)).Value.ShouldBe("1:secret");
+
+        // A run cannot take the place of another team's turn, and a turn cannot adopt another team's run.
+        var pending = Guid.Parse((await shopLogin.ReadAsync(Send(Guid.NewGuid())))[0]);
+        var plan = Plan.Named("scribe")
+            .Step("scribe", "scribe", new Scribe.Line("read"), contract: TurnContract.Mark(Scribe.Contract.Name));
+        await blue.SubmitAsync(plan, new() { RunId = pending }, Token);
+        (await blue.WaitAsync(pending, Street.Patience, Token)).Status.ShouldBe("rejected");
+        var foreign = Guid.Parse((await blueLogin.ReadAsync(Send(first)))[0]);
+        foreign.ShouldNotBe(first.RunId);
+        await street.Shop.SubmitAsync(Plan.Named("pay").Step("pay", "red-work", new Street.Parcel(1)), new() { RunId = foreign }, Token);
+        await street.Shop.WaitAsync(foreign, Street.Patience, Token);
+        await street.Host<WaitSweep>().SweepAsync(Token);
+        (await own.GetTurnsAsync(cancellationToken: Token))[^1].Status.ShouldBe(TurnStatus.Running);
+        (await other.GetTurnsAsync(cancellationToken: Token)).ShouldHaveSingleItem().Status.ShouldBe(TurnStatus.Rejected);
+
+        string Propose(string part) => $"SELECT '' FROM coordination.conversation_propose('{waiting}', 'scribe', 1, {part}, TRUE, '9')";
+    }
+
+    private static string Load(Guid run) => $"SELECT content FROM coordination.conversation_load('{run}', 'scribe', 1)";
+
+    private static string Send(Guid nonce) =>
+        $$"""SELECT of_run::text FROM coordination.conversation_send('default', 'scribe', '17', 'direct', '{{nonce}}', '{"text":""}', '{}')""";
+}

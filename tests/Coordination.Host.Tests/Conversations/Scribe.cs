@@ -1,0 +1,41 @@
+using Coordination.Contracts;
+using Coordination.Workers;
+using Microsoft.Extensions.AI;
+
+namespace Coordination.Host.Tests.Conversations;
+
+/// <summary>Adds each line to the history and counts it in the state. It replies with both, as in <c>2:a,b</c>.</summary>
+internal sealed class Scribe : IAgent<Scribe.Line, string>
+{
+    public static readonly AgentContract<Line, string> Contract = new("scribe");
+
+    public async Task<string> ExecuteAsync(Line input, AgentContext context, CancellationToken cancellationToken)
+    {
+        var (history, count) = (context.Conversation.History, context.Conversation.State<int>());
+        if (input.Text == "wait")
+            await context.ReceiveAsync<string>("go", TimeSpan.FromHours(1), cancellationToken);
+        if (input.Text == "summary")
+            history.Clear();
+        if (input.Text is not ("read" or "wait"))
+        {
+            history.Add(new(ChatRole.User, input.Text));
+            count.Set(count.Value + 1);
+        }
+        return input.Text == "fail"
+            ? throw new PermanentFailure("The line is refused.")
+            : $"{count.Value}:{string.Join(',', history.Select(one => one.Text))}";
+    }
+
+    internal sealed record Line(string Text);
+
+    /// <summary>Sends a line, and is replayed after a question.</summary>
+    internal sealed class Sender(RunClient runs) : IAgent<Line, Guid>
+    {
+        public async Task<Guid> ExecuteAsync(Line input, AgentContext context, CancellationToken cancellationToken)
+        {
+            var turn = await runs.Conversation(Contract, input.Text).SendAsync(new("a"), "1", null, cancellationToken);
+            context.AskPerson<bool>("go", "Continue?");
+            return turn;
+        }
+    }
+}
