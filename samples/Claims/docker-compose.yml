@@ -87,7 +87,7 @@ services:
         management="http://admin:$$(cat /run/coordination/broker-admin)@rabbitmq:15672"
         add() { dotnet /app/coordination.dll teams add "$$@" --passwords "/run/coordination/$$1" --management "$$management"; }
         add portal
-        add assessment --agents claim,reader --voters coverage,fraud,pricing --publishes Claims.Contracts:ClaimFinished
+        add assessment --agents claim,reader,chat --voters coverage,fraud,pricing --publishes Claims.Contracts:ClaimFinished
         add payments --agents payer,ledger
         add letters --subscribes Claims.Contracts:ClaimFinished
 

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.AspNetCore;
 
-/// <summary>Writes a run's feed as server-sent events.</summary>
+/// <summary>Writes a feed as server-sent events.</summary>
 /// <param name="watch">Reads the events until its token is cancelled.</param>
 internal sealed partial class FeedStream(Func<CancellationToken, IAsyncEnumerable<FeedEvent>> watch) : IResult
 {

@@ -1,14 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using Coordination.AspNetCore;
 using Coordination.Client;
-using Coordination.Store;
 using Coordination.Workers;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -37,8 +35,7 @@ public static class RunFeedEndpoints
         // A group's prefix may have the parameter.
         if (endpoints is not RouteGroupBuilder && RoutePatternFactory.Parse(pattern).GetParameter("runId") is null)
             throw new ArgumentException("The pattern needs the parameter runId, as in \"/runs/{runId}/events\".", nameof(pattern));
-        if (endpoints.ServiceProvider.GetService<IServiceProviderIsService>()?.IsService(typeof(RunClient)) is false)
-            throw new InvalidOperationException("MapRunFeed needs a RunClient. Call AddRunClient or AddCoordinationClient.");
+        FeedEndpoint.RequireClient(endpoints, nameof(MapRunFeed));
         return endpoints.MapGet(pattern, ([FromRoute] Guid runId, HttpContext http) => OpenAsync(runId, http, authorize));
     }
 
@@ -52,31 +49,26 @@ public static class RunFeedEndpoints
             );
         }
 
-        // Caches may store a 204 or 404, and would not tell users or cursors apart.
-        http.Response.Headers.CacheControl = "no-store";
-        var (runs, after) = (http.RequestServices.GetRequiredService<RunClient>(), FeedStream.CursorOf(http.Request));
-        try
-        {
-            var check =
-                authorize is null || await authorize(http, runId)
-                    ? await runs.CheckFeedAsync(runId, after, http.RequestAborted)
-                    : FeedCheck.UnknownRun;
-            return check switch
+        return await FeedEndpoint.OpenAsync(
+            http,
+            async (runs, after) =>
             {
-                FeedCheck.UnknownRun => Results.Problem($"There is no run {runId}.", statusCode: StatusCodes.Status404NotFound),
-                FeedCheck.BadCursor => Results.Problem(
-                    "The cursor is not from this run's feed.",
-                    statusCode: StatusCodes.Status400BadRequest
-                ),
-                FeedCheck.Ended => Results.NoContent(),
-                _ => new FeedStream(cancellationToken => runs.WatchAsync(runId, after, cancellationToken)),
-            };
-        }
-        catch (Exception error) when (Outage.Is(error))
-        {
-            FeedStream.LogInterrupted(http, error);
-            return FeedStream.RetryLater;
-        }
+                var check =
+                    authorize is null || await authorize(http, runId)
+                        ? await runs.CheckFeedAsync(runId, after, http.RequestAborted)
+                        : FeedCheck.UnknownRun;
+                return check switch
+                {
+                    FeedCheck.UnknownRun => Results.Problem($"There is no run {runId}.", statusCode: StatusCodes.Status404NotFound),
+                    FeedCheck.BadCursor => Results.Problem(
+                        "The cursor is not from this run's feed.",
+                        statusCode: StatusCodes.Status400BadRequest
+                    ),
+                    FeedCheck.Ended => Results.NoContent(),
+                    _ => new FeedStream(cancellationToken => runs.WatchAsync(runId, after, cancellationToken)),
+                };
+            }
+        );
     }
 
     // A fallback policy does not count: it was not chosen with runs in mind.

@@ -14,4 +14,5 @@ var app = builder.Build();
 
 // This sample has no sign-in. A real API takes the customer from the signed-in user.
 app.MapPost("/claims", ClaimsApi.PostAsync);
+app.MapChat();
 await app.RunAsync();

@@ -12,10 +12,12 @@ public static class AssessmentServices
     {
         services.TryAddSingleton<IMail, LoggedMail>();
         services.TryAddSingleton<IChatClient, ScriptedModel>();
+        services.TryAddSingleton(new ChatPrompt("You answer an insurer's customers. Look up the terms before you say what is covered."));
         services.AddModelPrice(ScriptedModel.Name, ModelPrice.FromUsd(2, 8));
         return services
             .AddAgent<ClaimAgent>(Agents.Claim)
             .AddAgent<Reader>(Agents.Reader)
+            .AddAgent<ChatAgent>(Agents.Chat)
             .AddVoter<Reviewer>("coverage")
             .AddVoter<Reviewer>("fraud")
             .AddVoter<Reviewer>("pricing");

@@ -13,6 +13,9 @@ public sealed record Review(long Cents, string Reason);
 
 public sealed record Opinion(Verdict Verdict, string Reason);
 
+/// <summary>The instructions of the chat. They are not part of its history, so a release can change them.</summary>
+public sealed record ChatPrompt(string Text);
+
 /// <summary>What the agents ask the model. Text from customers stays in the user's message, apart from the instructions.</summary>
 public static class Prompts
 {

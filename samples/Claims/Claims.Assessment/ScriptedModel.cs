@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
@@ -44,11 +45,35 @@ public sealed partial class ScriptedModel : IChatClient
         );
     }
 
-    public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+    /// <summary>Chats: it looks up the terms for the last message, and then quotes them word by word.</summary>
+    public async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
-        CancellationToken cancellationToken = default
-    ) => throw new NotSupportedException("The scripted model does not stream.");
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var history = messages.ToList();
+        var number = history.Count(message => message.Role == ChatRole.User);
+        var usage = new UsageContent(new() { InputTokenCount = 200, OutputTokenCount = 20 });
+        if (history[^1].Contents is not [FunctionResultContent terms])
+        {
+            var call = new FunctionCallContent(
+                $"call-{number}",
+                "terms",
+                new Dictionary<string, object?> { ["damage"] = history[^1].Text }
+            );
+            yield return new(ChatRole.Assistant, [call, usage]) { FinishReason = ChatFinishReason.ToolCalls };
+            yield break;
+        }
+
+        foreach (var (index, word) in $"On your question {number}: {terms.Result}".Split(' ').Index())
+        {
+            await Task.Delay(60, cancellationToken);
+            yield return new(ChatRole.Assistant, index == 0 ? word : $" {word}");
+        }
+
+        yield return new(ChatRole.Assistant, [usage]) { FinishReason = ChatFinishReason.Stop };
+    }
 
     public object? GetService(Type serviceType, object? serviceKey = null) =>
         serviceType == typeof(ChatClientMetadata) ? new ChatClientMetadata(defaultModelId: Name) : null;

@@ -12,4 +12,6 @@ public static class Agents
     public static AgentContract<Payout, Receipt> Payer { get; } = new("payer");
 
     public static AgentContract<Booking, Booked> Ledger { get; } = new("ledger");
+
+    public static AgentContract<Line, Line> Chat { get; } = new("chat");
 }

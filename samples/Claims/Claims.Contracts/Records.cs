@@ -19,5 +19,8 @@ public sealed record Booking(string ClaimId, long Cents, string ReceiptId);
 
 public sealed record Booked(Guid EntryId);
 
+/// <summary>What the customer or the assistant says in the chat.</summary>
+public sealed record Line(string Text);
+
 /// <summary>The event that a claim was paid or denied.</summary>
 public sealed record ClaimFinished(string ClaimId, string Outcome);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Coordination.Workers;
 
 /// <summary>What a <see cref="FeedEvent"/> reports.</summary>
@@ -68,4 +70,8 @@ public sealed record FeedEvent
 
     /// <summary>On the last event: when the run's content was erased, or null. The feed of an erased run has no texts.</summary>
     public DateTimeOffset? ErasedAt { get; init; }
+
+    /// <summary>In the feed of a conversation: the number of the turn, from 1.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Turn { get; init; }
 }

@@ -4,18 +4,24 @@ namespace Coordination.Client;
 /// Serves all readers of this process with one repeated query; none runs without readers. A reader asks for its next page only when it has consumed the last one, so
 /// a slow reader holds one page and delays nobody.
 /// </summary>
-internal sealed class FeedPoll(FeedStore store, TimeProvider time)
+internal sealed class FeedPoll<TRequest, TPage>(
+    Func<IReadOnlyList<TRequest>, CancellationToken, Task<TPage?[]>> read,
+    Func<TPage, bool> isFull,
+    TimeProvider time
+)
+    where TRequest : notnull
+    where TPage : class
 {
     private const int MostRequests = 200;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
-    private Dictionary<FeedRequest, TaskCompletionSource<FeedPage?>> waiting = [];
+    private Dictionary<TRequest, TaskCompletionSource<TPage?>> waiting = [];
     private bool isPolling;
 
-    /// <summary>Returns the page that the next poll finds, or null if this login sees no such run.</summary>
-    public Task<FeedPage?> NextAsync(FeedRequest request, CancellationToken cancellationToken)
+    /// <summary>Returns the page that the next poll finds, or null if this login sees no such feed.</summary>
+    public Task<TPage?> NextAsync(TRequest request, CancellationToken cancellationToken)
     {
         lock (gate)
         {
@@ -43,10 +49,10 @@ internal sealed class FeedPoll(FeedStore store, TimeProvider time)
             {
                 try
                 {
-                    var pages = await store.ReadAsync([.. some.Select(one => one.Key)], CancellationToken.None);
+                    var pages = await read([.. some.Select(one => one.Key)], CancellationToken.None);
                     foreach (var (request, page) in some.Zip(pages))
                     {
-                        isBehind |= page?.Rows.Count == FeedSqlV1.PageSize;
+                        isBehind |= page is not null && isFull(page);
                         request.Value.SetResult(page);
                     }
                 }
@@ -67,7 +73,7 @@ internal sealed class FeedPoll(FeedStore store, TimeProvider time)
         }
     }
 
-    private Dictionary<FeedRequest, TaskCompletionSource<FeedPage?>>? Take()
+    private Dictionary<TRequest, TaskCompletionSource<TPage?>>? Take()
     {
         lock (gate)
         {

@@ -5,6 +5,8 @@ public sealed partial class RunClient
 {
     private readonly RunFeeds feeds;
 
+    internal RunFeeds Feeds => feeds;
+
     /// <summary>Follows a run and its descendants, and ends after the run's <see cref="FeedEventKind.End"/> event.</summary>
     /// <param name="runId">The run.</param>
     /// <param name="after">The cursor of the last event that the caller has seen; null starts at the beginning.</param>

@@ -19,7 +19,19 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdlePace = TimeSpan.FromMilliseconds(200);
 
-    private readonly FeedPoll poll = new(FeedStore.Of(units), time);
+    private readonly FeedPoll<FeedRequest, FeedPage> poll = new(
+        FeedStore.Of(units).ReadAsync,
+        page => page.Rows.Count == FeedSqlV1.PageSize,
+        time
+    );
+
+    private readonly FeedPoll<ConversationKey, ConversationHead> heads = new(
+        (keys, token) => ConversationHead.ReadAsync(units, keys, token),
+        _ => false,
+        time
+    );
+
+    public TimeProvider Time => time;
 
     public IAsyncEnumerable<FeedEvent> WatchAsync(Guid runId, string? after, bool withText, CancellationToken cancellationToken) =>
         FollowAsync(runId, after, FeedCursor.Parse(after) ?? throw BadCursor(runId), withText, cancellationToken);
@@ -73,10 +85,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
         var (activeAt, seenAt) = (time.GetTimestamp(), time.GetTimestamp());
         while (!cursor.IsEnd)
         {
-            var page = await DuringOutagesAsync(
-                () => poll.NextAsync(new FeedRequest(runId, position), cancellationToken),
-                cancellationToken
-            );
+            var page = await PageAsync(runId, position, cancellationToken);
             if (page is null)
             {
                 if (await DuringOutagesAsync(() => RejectionAsync(runId, cancellationToken), cancellationToken) is { } rejection)
@@ -142,13 +151,23 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
             // An empty page shows that the events up to the head belong to other runs of the tree.
             (position, activeAt) = page.Rows.Count > 0 ? (cursor.Number, time.GetTimestamp()) : (Math.Max(position, page.Head), activeAt);
             seenAt = time.GetTimestamp();
-            if (time.GetElapsedTime(activeAt) > IdleAfter)
-            {
-                // Idle readers wake together, so that they share a poll.
-                await Task.Delay(IdlePace - TimeSpan.FromTicks(time.GetUtcNow().Ticks % IdlePace.Ticks), time, cancellationToken);
-            }
+            await PauseIfIdleAsync(activeAt, cancellationToken);
         }
     }
+
+    /// <summary>Returns the next page of a run's feed, or null if this login sees no such run.</summary>
+    public Task<FeedPage?> PageAsync(Guid runId, long after, CancellationToken cancellationToken) =>
+        DuringOutagesAsync(() => poll.NextAsync(new FeedRequest(runId, after), cancellationToken), cancellationToken);
+
+    /// <summary>Returns the head of a conversation from the next poll, or null if this login sees no such conversation.</summary>
+    public Task<ConversationHead?> HeadAsync(ConversationKey key, CancellationToken cancellationToken) =>
+        DuringOutagesAsync(() => heads.NextAsync(key, cancellationToken), cancellationToken);
+
+    /// <summary>Slows a reader whose last event is old. Idle readers wake together, so that they share a poll.</summary>
+    public Task PauseIfIdleAsync(long activeAt, CancellationToken cancellationToken) =>
+        time.GetElapsedTime(activeAt) > IdleAfter
+            ? Task.Delay(IdlePace - TimeSpan.FromTicks(time.GetUtcNow().Ticks % IdlePace.Ticks), time, cancellationToken)
+            : Task.CompletedTask;
 
     /// <summary>A run shares its cursors with the submissions that joined it.</summary>
     private async Task<bool> IsOfRunAsync(Guid runId, string? cursor, CancellationToken cancellationToken) =>
@@ -174,7 +193,7 @@ internal sealed class RunFeeds(IUnitOfWorkFactory units, RunQueries queries, Run
             _ => null,
         };
 
-    private async Task<T> DuringOutagesAsync<T>(Func<Task<T>> read, CancellationToken cancellationToken)
+    public async Task<T> DuringOutagesAsync<T>(Func<Task<T>> read, CancellationToken cancellationToken)
     {
         for (var started = time.GetTimestamp(); ; await Task.Delay(OutagePause, time, cancellationToken))
         {

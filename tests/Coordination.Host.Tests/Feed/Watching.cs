@@ -8,17 +8,30 @@ internal static class Watching
     public static TaskCompletionSource Gate() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Reads to the end, or up to and including the first event that meets the condition.</summary>
-    public static async Task<List<FeedEvent>> ReadAsync(
+    public static Task<List<FeedEvent>> ReadAsync(
         this RunClient runs,
         Guid run,
         string? after = null,
         Func<FeedEvent, bool>? until = null
+    ) => ReadAsync(token => runs.WatchAsync(run, after, token), until);
+
+    public static Task<List<FeedEvent>> ReadAsync<TInput, TOutput>(
+        this AgentConversation<TInput, TOutput> chat,
+        string? after,
+        Func<FeedEvent, bool> until
+    ) => ReadAsync(token => chat.WatchAsync(after, token), until);
+
+    public static Func<FeedEvent, bool> EndOf(int turn) => one => one.Turn == turn && one.Name == "end";
+
+    private static async Task<List<FeedEvent>> ReadAsync(
+        Func<CancellationToken, IAsyncEnumerable<FeedEvent>> watch,
+        Func<FeedEvent, bool>? until
     )
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(Street.Patience);
         List<FeedEvent> events = [];
-        await foreach (var happened in runs.WatchAsync(run, after, deadline.Token))
+        await foreach (var happened in watch(deadline.Token))
         {
             events.Add(happened);
             if (until?.Invoke(happened) is true)

@@ -4,6 +4,7 @@ using Claims.Assessment;
 using Claims.Contracts;
 using Claims.Payments;
 using Coordination.Host.Ballots;
+using Coordination.Host.Tests.Feed;
 using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.EntityFrameworkCore;
@@ -38,7 +39,7 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
         await street.AddAsync(
             "assessment",
             "--agents",
-            "claim,reader",
+            "claim,reader,chat",
             "--voters",
             "coverage,fraud,pricing",
             "--publishes",
@@ -65,10 +66,11 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
     {
         var payments = await street.StartAsync("payments", AddPayments);
         var assessment = await street.StartAsync("assessment", services => services.AddAssessment());
-        await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 7, "the agents and voters");
+        await UntilAsync(async () => (await portal.GetAgentTypesAsync(Cancel)).Count >= 8, "the agents and voters");
         foreach (var (id, text) in new[] { ("waiting", Bookable), ("waiting-large", OverTheLimit), ("settling-large", OverTheLimit) })
             claims[id] = await portal.SubmitClaimAsync(new Claim(id, "ada", [new(text)]), Cancel);
         var questions = await QuestionsAsync(3);
+        await ShouldChatAsync();
 
         // One claim is paid before the deployment, by a process without the ledger, so its booking waits.
         await payments.StopAsync(Cancel);
@@ -125,6 +127,17 @@ public sealed class When_the_claims_sample_is_redeployed : IAsyncLifetime
 
     private static Task UntilAsync(Func<Task<bool>> condition, string what) =>
         Eventually.Until(condition, TimeSpan.FromSeconds(30), what, Cancel);
+
+    /// <summary>The portal follows its customer's chat. For another team, the same key and cursor lead to no conversation.</summary>
+    private async Task ShouldChatAsync()
+    {
+        var chat = portal.Conversation(Claims.Contracts.Agents.Chat, "ada");
+        await chat.SendAsync(new("Is a window covered?"), "1", cancellationToken: Cancel);
+        var events = await chat.ReadAsync(null, Watching.EndOf(1));
+        events.TextOf("reply").ShouldContain("Broken windows are covered.");
+        var foreign = await adjusters.Conversation(Claims.Contracts.Agents.Chat, "ada").ReadAsync(events[0].Cursor, _ => true);
+        foreign.Lines().ShouldBe(["Gap deleted"]);
+    }
 
     private void AddPayments(IServiceCollection services) =>
         services.AddSingleton<IBank>(new Bank("v1", orders)).AddPayments(db => db.UseNpgsql(ledger));

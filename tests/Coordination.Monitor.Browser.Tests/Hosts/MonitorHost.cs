@@ -76,6 +76,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         app.Map(Resting, () => Results.Content("<!doctype html><title>Resting</title><link rel=icon href=data:,>", "text/html"));
         app.UseAuthorization();
         app.MapCoordinationMonitor();
+        options.Endpoints?.Invoke(app);
         await EmptyDatabase.PrepareAsync(Database, app.Services.GetRequiredService<SchemaMigrator>());
         await app.StartAsync();
         if (options.WithAgents)
@@ -184,6 +185,8 @@ internal sealed class MonitorHost : IAsyncDisposable
 internal sealed record MonitorHostOptions(bool WithAgents = true, int ConfirmAbove = 5)
 {
     public Action<IServiceCollection>? Services { get; init; }
+
+    public Action<WebApplication>? Endpoints { get; init; }
 }
 
 /// <summary>Who looks, in a cookie: a browser sends it with everything, the live stream of a shared worker too.</summary>

@@ -136,6 +136,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
   const down = votedDown(detail)
   // On a phone the facts are collapsed, so that the timeline is on the first screen.
   const [expanded, setExpanded] = useState(false)
+  const conversation = detail.labels?.find(label => label.startsWith('conversation='))
   return (
     <>
       {detail.erasedAt && <Erased what="run" at={detail.erasedAt} />}
@@ -246,12 +247,13 @@ const Head = ({ detail }: { detail: RunDetail }) => {
             ['Tenant', <Untrusted text={run.tenant} line />],
             !!detail.priority && detail.priority !== 'normal' && ['Priority', <Untrusted text={detail.priority} line />],
             !!detail.fairnessKey && ['Fairness key', <Untrusted text={detail.fairnessKey} line />],
+            !!conversation && ['Conversation', <Link href={runsWithLabel(conversation)}>All turns</Link>],
             !!detail.labels?.length && [
               'Labels',
               <>
                 {detail.labels.map(label => (
                   <div key={label}>
-                    <Link href={`/runs?q=${encodeURIComponent(`label:"${label}"`)}`}>
+                    <Link href={runsWithLabel(label)}>
                       <Untrusted text={label} line />
                     </Link>
                   </div>
@@ -384,4 +386,8 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
       </View>
     </Page>
   )
+}
+
+function runsWithLabel(label: string) {
+  return `/runs?q=${encodeURIComponent(`label:"${label}"`)}`
 }
