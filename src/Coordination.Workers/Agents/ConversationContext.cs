@@ -92,6 +92,12 @@ public sealed class ConversationContext
         try
         {
             var (changed, replaces) = messages.Changes();
+            // A library may replace a value with an equal one of another type, which only the JSON shows.
+            if (replaces && StoredMessages.PrefixLength(start.Parts, changed, session.Conversations) is { } kept)
+            {
+                (changed, replaces) = (changed[kept..], false);
+            }
+
             var json = replaces || changed.Length > 0 ? StoredMessages.Write(changed, session.Conversations) : null;
             // A part that cannot be read would fail every later turn.
             _ = StoredMessages.Read(json ?? "[]", new Conversations()).Count();

@@ -34,6 +34,21 @@ internal static class StoredMessages
         }
     }
 
+    /// <summary>Returns the number of messages in the parts if the list begins with all of them, or else null.</summary>
+    public static int? PrefixLength(IEnumerable<string> parts, ChatMessage[] messages, Conversations origins)
+    {
+        var count = 0;
+        foreach (var stored in parts.SelectMany(part => JsonNode.Parse(part)!.AsArray()))
+        {
+            if (count == messages.Length || !JsonNode.DeepEquals(stored, Write(messages[count++], origins)))
+            {
+                return null;
+            }
+        }
+
+        return count;
+    }
+
     private static JsonNode Write(ChatMessage message, Conversations? origins)
     {
         var json = JsonSerializer.SerializeToNode(message, ChatJson.Options)!;

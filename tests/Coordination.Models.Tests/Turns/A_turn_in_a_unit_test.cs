@@ -180,6 +180,54 @@ public sealed class A_turn_in_a_unit_test : IDisposable
         context.Conversation.State<Visit>().Value.ShouldBe(new Visit(7));
     }
 
+    [Fact]
+    public async Task Of_Agent_Framework_does_not_repeat_the_approved_call_of_an_earlier_turn()
+    {
+        using var calling = new CountingModel(script: prompt => prompt.Length > 1 ? null : [new FunctionCallContent("1", "refund")]);
+        var (context, factory) = (new TestAgentContext().InConversation(), new Refunder(calling));
+        var question = await Should.ThrowAsync<InputRequiredException>(ExecuteAsync);
+        context = await context.NextAttemptAsync(question.QuestionId, true);
+        await ExecuteAsync();
+
+        context = context.NextTurn();
+        await ExecuteAsync();
+        context = context.NextTurn();
+        await ExecuteAsync();
+
+        (factory.Refunds, calling.Prompts.Count, context.Conversation.Changes()!.Replaces).ShouldBe((1, 4, false));
+        calling.Prompts[^1].SelectMany(message => message.Contents).OfType<FunctionResultContent>().ShouldHaveSingleItem();
+
+        Task ExecuteAsync() => new AIAgentStep<Refunder>(factory).ExecuteAsync(new() { Prompt = "Refund me." }, context, cancellationToken);
+    }
+
+    [Fact]
+    public async Task Is_held_if_it_can_neither_skip_nor_repeat_the_code_before_a_checkpoint()
+    {
+        var context = new TestAgentContext().InConversation();
+        await ExecuteAsync();
+        context = await context.NextAttemptAsync();
+
+        (await Should.ThrowAsync<InputRequiredException>(ExecuteAsync)).Question.ShouldContain("after the last KeepAsync");
+
+        async Task ExecuteAsync()
+        {
+            context.Kept("attempt", 0).ShouldBe(0);
+            context.Conversation.History.Add(new(ChatRole.User, "Go."));
+            await context.KeepAsync("attempt", context.Attempt);
+        }
+    }
+
+    private sealed class Refunder(IChatClient model) : IAIAgentFactory
+    {
+        public int Refunds { get; private set; }
+
+        public AIAgent Create(AgentContext context)
+        {
+            var refund = context.Tool(AIFunctionFactory.Create(() => ++Refunds, "refund"), new EffectTool("refund", EffectClass.Keyed));
+            return new ChatClientAgent(context.Model(model), tools: [new ApprovalRequiredAIFunction(refund)]);
+        }
+    }
+
     private sealed class Factory(IChatClient model, bool isWorkflow) : IAIAgentFactory
     {
         public AIAgent Create(AgentContext context)
