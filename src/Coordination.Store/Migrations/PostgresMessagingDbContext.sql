@@ -773,14 +773,18 @@ END $$;
 CREATE FUNCTION coordination.conversation_of_attempt(of_run uuid, of_step text, of_attempt integer)
 RETURNS SETOF coordination.conversation LANGUAGE plpgsql STABLE ROWS 1 AS $$
 DECLARE
-    turn record;
+    own coordination.conversation;
 BEGIN
-    SELECT t.conversation_id, t.number INTO turn FROM coordination.conversation_turn t WHERE t.run_id = of_run AND t.admitted;
-    RETURN QUERY SELECT c.* FROM coordination.conversation c
-        WHERE c.id = turn.conversation_id AND c.settled_turn + 1 = turn.number AND strpos(of_step, '~') = 0
-            -- Only teams are confined. The check needs the ballots' table, which an application without teams may lack.
-            AND CASE WHEN left(CAST(SESSION_USER AS text), 5) <> 'team-' THEN TRUE
-                ELSE coordination.is_assigned(of_run, of_step, of_attempt, FALSE, c.agent_type, c.tenant) END;
+    SELECT c.* INTO own FROM coordination.conversation_turn t JOIN coordination.conversation c ON c.id = t.conversation_id
+    WHERE t.run_id = of_run AND t.admitted AND t.number = c.settled_turn + 1 AND strpos(of_step, '~') = 0;
+    IF NOT FOUND THEN
+        RETURN;
+    ELSIF left(CAST(SESSION_USER AS text), 5) <> 'team-' THEN
+        -- A database without teams may lack is_assigned, so the call needs a branch of its own.
+        RETURN NEXT own;
+    ELSIF coordination.is_assigned(of_run, of_step, of_attempt, FALSE, own.agent_type, own.tenant) THEN
+        RETURN NEXT own;
+    END IF;
 END $$;
 
 CREATE FUNCTION coordination.conversation_send(
