@@ -6,6 +6,7 @@ using Coordination.Workers;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace Coordination.Bench.Growth;
@@ -24,6 +25,7 @@ internal static class ConversationGrowth
         var database = await postgres.NewDatabaseAsync();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddCoordination(c => c.UseRabbitMq(rabbit.Amqp.AbsoluteUri).UsePostgres(database).AddRuns());
+        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddRunClient().AddAgent<Assistant>(Contract);
         using var host = builder.Build();
         await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();

@@ -9,10 +9,11 @@ internal sealed class ConversationWatch(
     Func<CancellationToken, Task<ConversationHead?>> readHead,
     Func<int, int, CancellationToken, Task<IReadOnlyList<StoredTurn>>> readTurns,
     RunFeeds feeds,
-    ConversationCursor cursor
+    ConversationCursor startAfter
 )
 {
     private const int PageSize = 200;
+    private ConversationCursor cursor = startAfter;
 
     /// <summary>The run of the turn after the cursor's last end, if that turn was open at the last poll.</summary>
     private Guid? openRun;
