@@ -1,6 +1,5 @@
 using Coordination.Persistence;
 using Coordination.Testing;
-using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -32,7 +32,11 @@ public sealed class When_a_budget_holds_a_run(Chromium chromium)
         await host.UntilRunAsync(run, "completed");
         await tab.GoAsync("/spend");
         await Assertions.Expect(page.GetByTestId("budgets")).ToContainTextAsync("$0.03 of $2.01");
+        (await page.Locator("progress").EvaluateAsync<double>("bar => bar.value")).ShouldBe(0.015, tolerance: 0.005);
+        await Assertions.Expect(page.GetByTestId("chart-spend").GetByTestId("scale")).ToContainTextAsync("$0.04");
         await Axe.ShouldPassAsync(page, "spend with a budget");
         await Shots.TakeAsync(page, "budget-spend");
+        await page.SetViewportSizeAsync(390, 1100);
+        await Shots.TakeAsync(page, "budget-spend-390");
     }
 }

@@ -2,8 +2,10 @@ import { useState } from 'react'
 import type { FigureSeries } from '../api/types'
 import { dateTime, type Zone } from '../ui/format'
 import { usePrefs } from '../ui/prefs'
+import { axisTop } from './axes'
 import css from './figures.module.css'
 import { barsOf, mostOf, type ChartPlan } from './parts'
+import { Plot } from './Plot'
 
 /** The minute for points of minutes, and the day as well for those of hours. */
 export const pointTime = (at: string, pointMs: number, zone: Zone): string => dateTime(at, zone).slice(pointMs < 3_600_000 ? 11 : 5, 16)
@@ -13,15 +15,15 @@ export const Chart = ({ plan, series }: { plan: ChartPlan; series: FigureSeries 
   const { zone } = usePrefs()
   const [over, setOver] = useState(-1)
   const { points, total, pointMs, since } = series
-  const most = mostOf(plan.parts, points)
-  const [first, pointed] = [points[0], points[over]]
+  const most = axisTop(mostOf(plan.parts, points))
+  const pointed = points[over]
   // Before it nobody counted: that is not the same as nothing.
   const counted = since === null ? points.length : points.filter(point => Date.parse(point.at) + pointMs <= Date.parse(since)).length
   return (
     <figure className={css.chart} data-testid={`chart-${plan.name}`}>
       <figcaption className={css.head}>
         <span className={css.title}>{plan.title}</span>
-        <span className="muted">{pointed ? pointTime(pointed.at, pointMs, zone) : most > 0 ? `tallest bar: ${plan.unit(most)}` : ''}</span>
+        <span className="muted">{pointed && pointTime(pointed.at, pointMs, zone)}</span>
       </figcaption>
       <dl className={css.legend}>
         {plan.parts.map(part => (
@@ -31,19 +33,15 @@ export const Chart = ({ plan, series }: { plan: ChartPlan; series: FigureSeries 
           </div>
         ))}
       </dl>
-      <svg
-        role="img"
-        aria-label={`${plan.title} over time: ${plan.parts.map(part => `${part.name} ${part.says(total)}`).join(', ')}`}
-        viewBox={`0 0 ${points.length} 100`}
-        preserveAspectRatio="none"
-        onPointerMove={event => {
-          const box = event.currentTarget.getBoundingClientRect()
-          setOver(Math.floor(((event.clientX - box.left) / box.width) * points.length))
-        }}
-        onPointerLeave={() => setOver(-1)}
+      <Plot
+        label={`${plan.title} over time: ${plan.parts.map(part => `${part.name} ${part.says(total)}`).join(', ')}`}
+        columns={points.map(point => pointTime(point.at, pointMs, zone))}
+        top={most}
+        unit={plan.unit}
+        over={over}
+        onOver={setOver}
       >
         <rect data-tone="unknown" width={counted} height={100} />
-        {pointed && <rect data-tone="over" x={over} width={1} height={100} />}
         {points.map((point, place) =>
           barsOf(plan.parts, point, most).map(({ part, top, foot }) => (
             <rect
@@ -56,11 +54,7 @@ export const Chart = ({ plan, series }: { plan: ChartPlan; series: FigureSeries 
             />
           )),
         )}
-      </svg>
-      <div className={css.axis} aria-hidden="true">
-        <span>{first && pointTime(first.at, pointMs, zone)}</span>
-        <span>now</span>
-      </div>
+      </Plot>
     </figure>
   )
 }

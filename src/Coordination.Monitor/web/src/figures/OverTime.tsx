@@ -8,6 +8,7 @@ import { Table } from '../ui/Table'
 import { When } from '../ui/Time'
 import { TwinToggle } from '../ui/Twin'
 import { Empty, View } from '../ui/View'
+import { fitted } from './axes'
 import { Causes } from './Causes'
 import { Chart, pointTime } from './Chart'
 import css from './figures.module.css'
@@ -97,7 +98,7 @@ export const OverTime = ({ charts, agent }: Props) => {
             ) : (
               <div className={css.charts}>
                 {charts.map(plan => (
-                  <Chart key={plan.name} plan={plan} series={series} />
+                  <Chart key={plan.name} plan={plan} series={{ ...series, points: fitted(series.points, isQuiet) }} />
                 ))}
                 {agent && <Causes causes={series.failures} agent={agent} />}
               </div>

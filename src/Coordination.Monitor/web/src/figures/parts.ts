@@ -39,7 +39,7 @@ const queue: ChartPlan = {
 }
 const spent: ChartPlan = {
   name: 'cost',
-  title: 'Model usage',
+  title: 'Model usage of finished steps',
   unit: money,
   parts: [
     { name: 'cost', says: cost, top: point => point.costMicroUsd },

@@ -8,6 +8,7 @@ import { Table } from '../ui/Table'
 import { Until } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
+import css from './spend.module.css'
 
 const usedText = (budget: BudgetView): string =>
   [
@@ -17,6 +18,19 @@ const usedText = (budget: BudgetView): string =>
   ]
     .filter(Boolean)
     .join(', ') || 'a suspected loop'
+
+const shareOf = (spent: number, limit: number | null): number => (limit === null ? 0 : spent >= limit ? 1 : spent / limit)
+
+/** The bar shows the limit that is nearer. */
+const Used = ({ budget }: { budget: BudgetView }) => {
+  const share = Math.max(shareOf(budget.spentMicroUsd, budget.limitMicroUsd), shareOf(budget.spentTokens, budget.limitTokens))
+  return (
+    <div>
+      {usedText(budget)}
+      <progress className={css.used} value={share} data-high={share >= 0.8} aria-label="Share of the budget that is used" />
+    </div>
+  )
+}
 
 /** The budgets, with their use in the current period. */
 export const Budgets = () => {
@@ -47,7 +61,7 @@ export const Budgets = () => {
                       </Link>
                     ),
                 },
-                { key: 'used', head: 'Used', align: 'end', cell: usedText },
+                { key: 'used', head: 'Used', align: 'end', cell: row => <Used budget={row} /> },
                 { key: 'mode', head: 'At the limit', nowrap: true, cell: row => <Untrusted text={row.mode} line /> },
                 {
                   key: 'held',

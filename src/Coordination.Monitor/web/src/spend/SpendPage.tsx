@@ -9,6 +9,7 @@ import { Untrusted } from '../ui/Untrusted'
 import { useChoice, type Options } from '../ui/useChoice'
 import { Empty, View } from '../ui/View'
 import { Budgets } from './Budgets'
+import { SpendChart } from './SpendChart'
 
 const axes: Options = [
   ['agent', 'Agent type'],
@@ -83,6 +84,7 @@ export const SpendPage = () => {
     <Page title="Spend" note="Model calls, votes and paid tools" actions={<Link href="/runs?sort=-cost">Runs with the highest cost</Link>}>
       <Section title="Cost" id="usage" note="by UTC day" actions={periodChoice}>
         <div className="stack">
+          {Number(days) > 1 && <SpendChart days={Number(days)} />}
           <div className="row">{axisChoice}</div>
           <View query={query} what="the cost">
             {report =>
