@@ -1,6 +1,8 @@
 import { amountsOf, amountText, type Amount } from './amounts'
+import { CopyButton } from './Copy'
 import { pretty } from './format'
 import css from './json.module.css'
+import { JsonTree, type Seen } from './JsonTree'
 import { Untrusted } from './Untrusted'
 
 export const Amounts = ({ amounts }: { amounts: readonly Amount[] }) =>
@@ -21,16 +23,28 @@ export const Amounts = ({ amounts }: { amounts: readonly Amount[] }) =>
 
 const mostAmounts = 8
 
-/** A payload, unaltered so that it can be copied as JSON. Its first amounts are written out above it. */
-export const Json = ({ value, label, max, className }: { value: unknown; label: string; max: number; className?: string }) => {
+interface Props {
+  value: unknown
+  label: string
+  className?: string
+  /** Characters before "Show all", if it does not fold. */ max?: number
+  /** Objects and arrays fold. Never set it in an approval. */ folds?: boolean
+  seen?: Seen
+}
+
+/** A payload with a button that copies it. Its first amounts are written out above it. */
+export const Json = ({ value, label, max = Infinity, className, folds = false, seen }: Props) => {
   const amounts = amountsOf(value)
   return (
     <>
       <Amounts amounts={amounts.slice(0, mostAmounts)} />
       {amounts.length > mostAmounts && <span className="muted">The payload has {amounts.length - mostAmounts} more amounts.</span>}
-      <pre className={className} tabIndex={0} role="group" aria-label={label}>
-        <Untrusted text={pretty(value)} mono max={max} />
-      </pre>
+      <div className={css.frame}>
+        <pre className={className} tabIndex={0} role="group" aria-label={label}>
+          {folds ? <JsonTree value={value} seen={seen} /> : <Untrusted text={pretty(value)} mono max={max} />}
+        </pre>
+        <CopyButton text={JSON.stringify(value, null, 2) ?? ''} what="the JSON" />
+      </div>
     </>
   )
 }
