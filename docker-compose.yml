@@ -256,7 +256,9 @@ services:
     <<: *ours
     image: prom/prometheus:v3.5.0
     profiles: [telemetry]
-    command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--web.enable-otlp-receiver"]
+    command: ["--config.file=/deploy/prometheus.yml", "--storage.tsdb.path=/prometheus", "--web.enable-otlp-receiver"]
+    volumes:
+      - ./deploy/prometheus:/deploy:ro
     ports:
       - "127.0.0.1:${COORDINATION_PROMETHEUS_PORT:-9090}:9090"
 

@@ -15,7 +15,7 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer and Python's pika with apt-get if these are missing.
+Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get if these are missing.
 
   --all           every test except the extended suites, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
@@ -167,6 +167,17 @@ install_pgbouncer() {
     command -v pgbouncer >/dev/null || [ -x /usr/sbin/pgbouncer ] || install_packages "install PgBouncer" pgbouncer
 }
 
+# Debian 12 has promtool in the server's package, and later versions in a package of its own.
+test_alerts() {
+    local package=prometheus
+    if ! command -v promtool >/dev/null; then
+        if [[ $(apt-cache show promtool 2>/dev/null) = *Version:* ]]; then package=promtool; fi
+        install_packages "install promtool, which is part of Prometheus" $package
+    fi
+    step prometheus promtool check config deploy/prometheus/prometheus.yml
+    step alerts promtool test rules deploy/prometheus/alerts.test.yml
+}
+
 install_native_servers() {
     local missing=()
     has_rabbitmq || missing+=(rabbitmq-server)
@@ -313,6 +324,7 @@ prepare_servers
 install_browser
 install_pika
 install_pgbouncer
+test_alerts
 build
 if [ ${#unsteady[@]} -gt 0 ]; then exec "$run" unsteady "$first" "${unsteady[@]}"; fi
 code=0

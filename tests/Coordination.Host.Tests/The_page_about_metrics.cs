@@ -49,7 +49,9 @@ public sealed partial class The_page_about_metrics
                 .Matches(query)
                 .SelectMany(match => match.Groups["label"].Captures)
                 .Select(label => label.Value)
-                .Where(label => label != "le" && !known.Contains($"`{label}`", StringComparison.Ordinal))
+                .Where(label =>
+                    label is not ("le" or "alertname" or "alertstate") && !known.Contains($"`{label}`", StringComparison.Ordinal)
+                )
                 .ShouldBeEmpty(query);
         }
 
@@ -62,6 +64,23 @@ public sealed partial class The_page_about_metrics
             .Matches(Read(Page))
             .Select(row => row.Value)
             .ShouldBe(Alert().Matches(Read(Alerts)).Select(alert => $"| `{alert.Groups["name"]}` |"));
+
+    /// <summary><c>./test.sh --all</c> runs the cases with promtool.</summary>
+    [Fact]
+    public void Every_alert_has_a_case_in_which_it_fires_and_then_resolves()
+    {
+        var cases = Read("deploy/prometheus/alerts.test.yml").ReplaceLineEndings("\n").Split("\n  - name: ");
+
+        Alert()
+            .Matches(Read(Alerts))
+            .Select(alert => alert.Groups["name"].Value)
+            .Where(name => !cases.Any(text => FiresAndResolves(text, name)))
+            .ShouldBeEmpty();
+
+        static bool FiresAndResolves(string text, string name) =>
+            text.IndexOf($"alertname: {name}\n        exp_alerts: &", StringComparison.Ordinal) is >= 0 and var fires
+            && text.LastIndexOf($"alertname: {name}, exp_alerts: []", StringComparison.Ordinal) > fires;
+    }
 
     /// <summary>Of every class that owns a meter, wherever it is: a new one needs its rows, too.</summary>
     private static Instrument[] Published()

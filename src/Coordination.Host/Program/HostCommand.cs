@@ -149,6 +149,8 @@ internal static class HostCommand
         builder.Services.TryAddSingleton<BackendAdmin>();
         builder.Services.AddSingleton<BackendGauges>().AddHostedService<BackendReporter>();
         builder.Services.AddSingleton<LockGauges>().AddHostedService<LockReporter>();
+        builder.Services.AddHostedService<HeartbeatSender>();
+        WorkReporter.AddTo(builder.Services);
         builder.Services.AddHostedService<UsageCounter>();
         if (settings.Monitor.Enabled)
             builder.AddMonitor(settings.Monitor);

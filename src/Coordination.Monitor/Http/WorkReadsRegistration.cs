@@ -15,6 +15,7 @@ internal static class WorkReadsRegistration
         services.AddSingleton<OutboxReads>();
         services.AddSingleton<BrokerQueues>();
         services.AddSingleton<FlowReads>();
+        services.AddSingleton<HostReads>();
         services.AddSingleton<AgentTypeReads>();
         services.AddSingleton<AgentReads>();
         services.AddSingleton<FigureReads>();

@@ -3,15 +3,23 @@ using Coordination.Persistence;
 namespace Coordination.Operations;
 
 /// <summary>How messages move, from the outbox, the broker and this process.</summary>
-internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, IServiceProvider services, TimeProvider time)
+internal sealed class FlowReads(OutboxReads outbox, BrokerQueues broker, HostReads hosts, IServiceProvider services, TimeProvider time)
 {
     public async Task<FlowView> GetAsync(CancellationToken cancellationToken)
     {
         var asking = broker.LookAsync(cancellationToken);
         var reading = await outbox.GetAsync(cancellationToken);
         var (queues, note) = await asking;
+        var presence = await hosts.GetAsync(cancellationToken);
         var now = time.GetUtcNow();
-        return new FlowView(now, reading.Outbox, reading.Endpoints, queues, note, [Sweep(reading.Outbox, now), .. Here()]);
+        return new FlowView(
+            now,
+            reading.Outbox,
+            reading.Endpoints,
+            queues,
+            note,
+            [Sweep(reading.Outbox, now), .. Here(), .. presence.Rows()]
+        );
     }
 
     /// <summary>Whether messages leave on time, whichever process sends them.</summary>

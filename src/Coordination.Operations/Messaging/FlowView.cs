@@ -48,7 +48,7 @@ public sealed record QueueFlow(string Queue, int Ready, int Consumers);
 
 /// <summary>Something that moves messages.</summary>
 /// <param name="Name">What.</param>
-/// <param name="State"><c>ok</c>, <c>late</c> or <c>unknown</c>.</param>
+/// <param name="State">Of delivery: <c>ok</c> or <c>late</c>. Of hosts: <c>running</c>, <c>stopped</c>, <c>unknown</c>, or <c>down</c> if none runs.</param>
 /// <param name="Detail">Why.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HostFlow(string Name, string State, string? Detail);

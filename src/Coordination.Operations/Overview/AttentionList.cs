@@ -5,6 +5,9 @@ internal sealed record Situation
 {
     public required DateTimeOffset At { get; init; }
 
+    /// <inheritdoc cref="HostPresence.DownSince"/>
+    public DateTimeOffset? HostsDownSince { get; init; }
+
     /// <summary>Those that wait for people, the one with the least time left first.</summary>
     public required IReadOnlyList<BallotSummary> Ballots { get; init; }
     public required IReadOnlyList<OpenQuestion> Questions { get; init; }
@@ -58,6 +61,8 @@ internal static class AttentionList
     // Which definitions living workers have is not announced: only time tells.
     private static readonly TimeSpan ContinuedWithin = TimeSpan.FromMinutes(5);
 
+    private static readonly TimeSpan LongQueue = TimeSpan.FromMinutes(5);
+
     public static IReadOnlyList<Attention> Of(Situation now) =>
         Urgency.Order(
             [
@@ -75,9 +80,9 @@ internal static class AttentionList
                 .. Doubts(now),
                 .. Stuck(now),
                 .. Letters(now),
-                .. now.Agents.Where(type => type.Waiting > 0 && type.IsAway).Select(type => Nobody(type, now)),
+                // Hosts store the workers' heartbeats, so without a host nothing is known about workers.
+                .. now.HostsDownSince is { } since ? [NoHost(since)] : Workers(now),
                 .. now.Unknown.Where(one => !now.Agents.Any(type => type.AgentType == one.AgentType)).Select(Unknown),
-                .. now.Versions.Where(wait => IsMissing(wait, now)).Select(Missing),
                 .. now.Deaf.Take(MostOfOneKind).Select(Deaf),
                 .. Late(now),
                 .. Failed(now),
@@ -285,6 +290,49 @@ internal static class AttentionList
             );
     }
 
+    private static Attention NoHost(DateTimeOffset since) =>
+        new(
+            AttentionKind.Host,
+            "bad",
+            "No host is running",
+            "No run starts or advances, and workers appear offline. Start a host.",
+            since,
+            null,
+            "/flow",
+            1
+        );
+
+    private static List<Attention> Workers(Situation now)
+    {
+        var waiting = now.Agents.Where(type => type.Waiting > 0).ToList();
+        var missing = now.Versions.Where(wait => IsMissing(wait, now)).ToList();
+        var slow = waiting.Where(type =>
+            !type.IsAway && now.At - type.OldestWaitAt > LongQueue && !missing.Exists(wait => wait.AgentType == type.AgentType)
+        );
+        return
+        [
+            .. waiting.Where(type => type.IsAway).Select(type => Nobody(type, now)),
+            .. missing.Select(Missing),
+            .. slow.Select(Backlog),
+        ];
+    }
+
+    private static Attention Backlog(AgentTypeView type) =>
+        new(
+            AttentionKind.Agent,
+            "bad",
+            $"The workers of {type.AgentType} are falling behind",
+            $"{Steps(type.Waiting)}. Add workers, or raise the agent's concurrency.",
+            type.OldestWaitAt.GetValueOrDefault(),
+            null,
+            $"/agents/{Uri.EscapeDataString(type.AgentType)}",
+            type.Waiting
+        )
+        {
+            Topic = $"backlog {type.AgentType}",
+            AgentType = type.AgentType,
+        };
+
     private static Attention Nobody(AgentTypeView type, Situation now) =>
         new(
             AttentionKind.Agent,
@@ -320,6 +368,7 @@ internal static class AttentionList
         )
         {
             Topic = $"unknown {one.AgentType}",
+            IsPast = true,
             AgentType = one.AgentType,
         };
 

@@ -81,6 +81,9 @@ public sealed record Attention(
         init => topic = value;
     }
 
+    /// <summary>It reports a past event, and no work waits because of it.</summary>
+    internal bool IsPast { get; init; }
+
     /// <summary>Of a question: who should answer it.</summary>
     internal string? Assignee { get; init; }
 
@@ -106,6 +109,9 @@ internal static class AttentionKind
     public const string Outbox = "outbox";
     public const string FailedRuns = "failed-runs";
     public const string Notice = "notice";
+
+    /// <summary>No host is running.</summary>
+    public const string Host = "host";
 
     /// <summary>A backend's circuit breaker is open.</summary>
     public const string Breaker = "breaker";

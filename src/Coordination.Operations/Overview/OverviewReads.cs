@@ -24,6 +24,7 @@ internal sealed class OverviewReads
     private readonly SpendReads spend;
     private readonly BackendReads backends;
     private readonly LockReads locks;
+    private readonly HostReads hosts;
     private readonly TimeProvider time;
     private readonly Shared<(Situation Situation, IReadOnlyList<Attention> Attention, NavCounts Nav)> situation;
     private readonly Shared<Overview> shared;
@@ -41,6 +42,7 @@ internal sealed class OverviewReads
         SpendReads spend,
         BackendReads backends,
         LockReads locks,
+        HostReads hosts,
         TimeProvider time
     )
     {
@@ -57,8 +59,9 @@ internal sealed class OverviewReads
             this.spend,
             this.backends,
             this.locks,
+            this.hosts,
             this.time
-        ) = (reads, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, time);
+        ) = (reads, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, hosts, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
     }
@@ -133,6 +136,7 @@ internal sealed class OverviewReads
         var now = new Situation
         {
             At = at,
+            HostsDownSince = (await hosts.GetAsync(cancellationToken)).DownSince,
             Ballots = (await ballots.PageAsync("people", null, null, MaxBallots, cancellationToken)).Rows,
             Questions = await runs.QuestionsAsync(assignee: null, cancellationToken),
             Doubts = await DoubtsAsync(cancellationToken),

@@ -3,6 +3,7 @@ namespace Coordination.Operations;
 /// <summary>
 /// What a person should look at first:
 /// <list type="number">
+/// <item>that no host is running, because no decision takes effect without one;</item>
 /// <item>what will be decided without them within a quarter of an hour, the soonest first;</item>
 /// <item>what is broken, then what waits for their word, then what they should know;</item>
 /// <item>among those what stops most: messages that do not leave, work nobody does, effects in doubt, runs that stand still;</item>
@@ -36,8 +37,9 @@ internal static class Urgency
     public static IReadOnlyList<Attention> Order(IEnumerable<Attention> items, DateTimeOffset now) =>
         [
             .. items
-                .OrderBy(item => IsSoon(item, now) ? item.Until!.Value : DateTimeOffset.MaxValue)
-                .ThenBy(item => Array.IndexOf(Severities, item.Severity))
+                .OrderBy(item => item.Kind != AttentionKind.Host)
+                .ThenBy(item => IsSoon(item, now) ? item.Until!.Value : DateTimeOffset.MaxValue)
+                .ThenBy(item => Array.IndexOf(Severities, item.IsPast ? "warn" : item.Severity))
                 .ThenBy(item => Array.IndexOf(Kinds, item.Kind))
                 .ThenBy(item => item.Until ?? DateTimeOffset.MaxValue)
                 .ThenBy(item => item.Since)

@@ -67,7 +67,13 @@ public sealed class When_an_operator_manages_locks(Spenders fleet) : IClassFixtu
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, self) =>
         {
-            if (instrument.Name is "coordination.locks.active" or "coordination.locks.waiting")
+            if (
+                instrument.Name
+                is "coordination.locks.active"
+                    or "coordination.locks.waiting"
+                    or "coordination.steps.held"
+                    or "coordination.runs.stuck"
+            )
                 self.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => seen.Add($"{instrument.Name}={value}"));
@@ -81,7 +87,12 @@ public sealed class When_an_operator_manages_locks(Spenders fleet) : IClassFixtu
                 () =>
                 {
                     listener.RecordObservableInstruments();
-                    return seen.IsSupersetOf(["coordination.locks.active=1", "coordination.locks.waiting=1"]);
+                    return seen.IsSupersetOf([
+                        "coordination.locks.active=1",
+                        "coordination.locks.waiting=1",
+                        "coordination.steps.held=1",
+                        "coordination.runs.stuck=0",
+                    ]);
                 },
                 TimeSpan.FromSeconds(30),
                 "the gauges",

@@ -56,6 +56,49 @@ public sealed class UrgencyTests
     }
 
     [Fact]
+    public void A_missing_host_comes_first_and_the_workers_are_not_blamed()
+    {
+        var away = new AgentTypeView("refund", 0, [], [], false, [], false, 3, 0, null, null);
+        var urgent = new OpenQuestion(Guid.Empty, "order", "ask", "refund", null, Now.AddMinutes(1), Now);
+
+        var list = AttentionList.Of(Quiet with { HostsDownSince = Now, Agents = [away], Questions = [urgent] });
+
+        list.Select(item => item.Title).ShouldBe(["No host is running", "refund asks a person"]);
+    }
+
+    [Fact]
+    public void Stalled_work_outranks_an_older_rejected_submission()
+    {
+        var away = new AgentTypeView("away", 0, [], [], false, [], false, 3, 0, Now.AddMinutes(-1), null);
+        var slow = away with { AgentType = "slow", Alive = 1, OldestWaitAt = Now.AddMinutes(-6) };
+        var busy = away with { AgentType = "busy", Alive = 1 };
+
+        var list = AttentionList.Of(Quiet with { Agents = [away, slow, busy], Unknown = [new("typo", 1, Now.AddMinutes(-32))] });
+
+        list.Select(item => item.AgentType).ShouldBe(["slow", "away", "typo"]);
+    }
+
+    [Theory]
+    [InlineData(10, null, false, "running")]
+    [InlineData(70, null, false, "down stopped")]
+    [InlineData(70, 65, false, "down stopped")]
+    [InlineData(70, 20, false, "running stopped")]
+    [InlineData(900, 300, false, "unknown stopped")]
+    [InlineData(null, 300, false, "unknown")]
+    [InlineData(70, null, true, "running stopped")]
+    public void Hosts_are_down_only_if_nothing_indicates_a_host_without_a_heartbeat(int? beatAgo, int? workAgo, bool isHere, string states)
+    {
+        var presence = new HostPresence(
+            Now,
+            beatAgo is { } beat ? [new("one", Now.AddSeconds(-beat))] : [],
+            workAgo is { } work ? Now.AddSeconds(-work) : null,
+            isHere
+        );
+
+        string.Join(' ', presence.Rows().Select(row => row.State)).ShouldBe(states);
+    }
+
+    [Fact]
     public void A_quiet_backbone_needs_nobody()
     {
         AttentionList.Of(Quiet).ShouldBeEmpty();

@@ -403,6 +403,7 @@ public abstract class WorkContract
         // The broker tells a few seconds late who consumes.
         var flow = await host.UntilAsync("flow", IsComplete);
         flow.GetProperty("hosts")[0].GetProperty("state").GetString().ShouldBe("ok");
+        flow.GetProperty("hosts").EnumerateArray().Last().GetProperty("name").GetString().ShouldBe("this process");
         flow.GetProperty("outbox").GetProperty("late").GetInt32().ShouldBe(0);
         Broker(flow);
         await host.ParkAsync("order.placed.v1");

@@ -15,6 +15,7 @@ export type AttentionKind =
   | 'agent'
   | 'outbox'
   | 'failed-runs'
+  | 'host'
   | 'notice'
   | 'budget'
   | 'spend'
@@ -74,7 +75,7 @@ export interface Refined {
   'ChildView.status': RunStatus
   'ContractView.state': 'active' | 'deprecated' | 'retired'
   'DiffLine.kind': 'same' | 'removed' | 'added'
-  'HostFlow.state': 'ok' | 'late' | 'unknown'
+  'HostFlow.state': 'ok' | 'late' | 'running' | 'stopped' | 'unknown' | 'down'
   'LetterGroup.direction': 'in' | 'out'
   'LetterRow.direction': 'in' | 'out'
   'LetterRow.state': 'open' | 'retried' | 'discarded' | 'superseded'

@@ -619,7 +619,7 @@ export interface FlowView {
 export interface HostFlow {
   /** What. */
   name: string
-  /** `ok`, `late` or `unknown`. */
+  /** Of delivery: `ok` or `late`. Of hosts: `running`, `stopped`, `unknown`, or `down` if none runs. */
   state: Refined['HostFlow.state']
   /** Why. */
   detail: string | null

@@ -1,5 +1,5 @@
 import { useApi } from '../api/queries'
-import type { FlowView } from '../api/types'
+import type { FlowView, HostFlow } from '../api/types'
 import { Chip, type Mark } from '../ui/Chip'
 import { count } from '../ui/format'
 import { Icon } from '../ui/Icon'
@@ -12,8 +12,28 @@ import { Empty, View } from '../ui/View'
 const hostMarks: Record<string, Mark> = {
   ok: { tone: 'ok', icon: 'check', word: 'On time' },
   late: { tone: 'warn', icon: 'clock', word: 'Late' },
+  running: { tone: 'ok', icon: 'check', word: 'Running' },
+  stopped: { tone: 'idle', icon: 'dash', word: 'Stopped' },
+  down: { tone: 'bad', icon: 'cross', word: 'Down' },
   unknown: { tone: 'idle', icon: 'help', word: 'Unknown' },
 }
+
+const rowTones: Record<string, 'warn' | 'bad'> = { late: 'warn', down: 'bad' }
+const isDelivery = (row: HostFlow) => row.state === 'ok' || row.state === 'late'
+
+const States = ({ label, head, rows }: { label: string; head: string; rows: readonly HostFlow[] }) => (
+  <Table
+    label={label}
+    rows={rows}
+    id={row => row.name}
+    tone={row => rowTones[row.state]}
+    columns={[
+      { key: 'state', head: 'State', cell: row => <Chip mark={hostMarks[row.state] ?? { tone: 'idle', icon: 'help', word: row.state }} /> },
+      { key: 'name', head, cell: row => <Untrusted text={row.name} line /> },
+      { key: 'detail', head: 'Detail', wide: true, cell: row => <Untrusted text={row.detail} max={200} none="–" /> },
+    ]}
+  />
+)
 
 export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
   const query = useApi<FlowView>('flow', '/flow')
@@ -22,6 +42,9 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
       <View query={query} what="the queues">
         {({ outbox, endpoints, queues, brokerNote, hosts }) => (
           <div className="stack" style={{ gap: 24 }}>
+            <Section title="Hosts" id="hosts" note="the processes that accept and advance runs">
+              <States label="Hosts" head="Host" rows={hosts.filter(row => !isDelivery(row))} />
+            </Section>
             <Section title="Outbox" id="outbox" note="messages that are committed but not yet published">
               <Panel tone={outbox.blocked > 0 ? 'bad' : outbox.late > 0 ? 'warn' : undefined}>
                 <Facts
@@ -113,22 +136,8 @@ export const FlowPage = (_: { params: Record<string, string | undefined> }) => {
                 </>
               )}
             </Section>
-            <Section title="Hosts" id="hosts">
-              <Table
-                label="Hosts"
-                rows={hosts}
-                id={row => row.name}
-                tone={row => (row.state === 'late' ? 'warn' : undefined)}
-                columns={[
-                  {
-                    key: 'state',
-                    head: 'State',
-                    cell: row => <Chip mark={hostMarks[row.state] ?? { tone: 'idle', icon: 'help', word: row.state }} />,
-                  },
-                  { key: 'name', head: 'Host', cell: row => <Untrusted text={row.name} line /> },
-                  { key: 'detail', head: 'Detail', wide: true, cell: row => <Untrusted text={row.detail} max={200} none="–" /> },
-                ]}
-              />
+            <Section title="Delivery" id="delivery">
+              <States label="Delivery" head="Part" rows={hosts.filter(isDelivery)} />
             </Section>
           </div>
         )}

@@ -26,6 +26,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   stuck: { icon: 'warn', word: 'Stuck' },
   'dead-letters': { icon: 'tomb', word: 'Dead letters' },
   agent: { icon: 'agents', word: 'Agent' },
+  host: { icon: 'warn', word: 'Host' },
   outbox: { icon: 'flow', word: 'Outbox' },
   'failed-runs': { icon: 'cross', word: 'Failed runs' },
   notice: { icon: 'warn', word: 'Notification failed' },
