@@ -72,6 +72,14 @@ public sealed class When_something_is_typed
     [InlineData("effects resolve 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 K7QX did-not-happen --result 1", "only valid with happened.")]
     [InlineData("effects resolve 6f1c2f0e-9f5e-4c9a-8d1f-5b1f3a0f7b11 K7QX compensate --result 1", "only valid with happened.")]
     [InlineData("journal verify", "RUN")]
+    [InlineData("journal verify 0199e0f2 --all", "either a RUN or --all")]
+    [InlineData("journal verify first", "'first' is not a run id")]
+    [InlineData("ballots verify first", "'first' is not an id")]
+    [InlineData("runs cancel ..2e", "'..2e' is not a run id")]
+    [InlineData("stops lift", "lift")]
+    [InlineData("stop everything --for 366d", "--for must be from 1")]
+    [InlineData("registry list --days 36h", "--days must be from 1")]
+    [InlineData("runs list --limit 5s", "--limit must be from 1")]
     [InlineData("ballots simulate", "FILE")]
     public async Task A_wrong_command_line_is_named_and_ends_with_2(string line, string named)
     {
@@ -82,6 +90,19 @@ public sealed class When_something_is_typed
         typed.Error.ShouldNotContain("System.", Case.Sensitive, "Names of types say nothing to whoever types.");
         typed.Out.ShouldNotContain("Usage:");
     }
+
+    [Theory]
+    [InlineData("stop everything --for 600", "--for", 600L)]
+    [InlineData("stop everything --for 10m", "--for", 600L)]
+    [InlineData("submit plan.json --timeout 500ms", "--timeout", 0.5)]
+    [InlineData("timers move ..3c1d55 1.5h", "SECONDS", 5_400L)]
+    [InlineData("registry list --days 2w", "--days", 14)]
+    public void A_duration_may_have_a_unit(string line, string name, object expected) =>
+        CoordinationCommand
+            .Build(new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null))
+            .Parse(line)
+            .GetValue<object>(name)
+            .ShouldBe(expected);
 
     [Fact]
     public async Task Without_a_command_the_commands_are_listed()

@@ -109,7 +109,7 @@ internal static class RegistryCommand
             Description = $"Count the uses of today and of this many UTC days before it, 1 to {UsageDays.Max}.",
             HelpName = "NUMBER",
             DefaultValueFactory = _ => RegistryReads.DefaultDays,
-        }.Within(1, UsageDays.Max, $"--days must be from 1 to {UsageDays.Max}.");
+        }.Within(1, UsageDays.Max, $"--days must be from 1 to {UsageDays.Max}.", TimeSpan.FromDays(1));
 
     private static TextTable TableOf(RegistryList list)
     {

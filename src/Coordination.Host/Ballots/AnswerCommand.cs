@@ -36,7 +36,7 @@ internal static class AnswerCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var ballot = await BallotViews.FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
+                var ballot = await BallotViews.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var said = invocation.Arguments.GetValue(option)!;
                 if (invocation.Arguments.GetValue(note) is { Length: 0 or > 500 })
                     throw new CommandFailure(ExitCode.Usage, "--note must have 1 to 500 characters.");
@@ -100,7 +100,7 @@ internal static class AnswerCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var ballot = await BallotViews.FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
+                var ballot = await BallotViews.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var option = invocation.Arguments.GetValue(right)!;
                 if (ballot.Status != "decided")
                     throw new CommandFailure(ExitCode.Failed, $"Ballot {ballot.BallotId} is {ballot.Status}: it is not decided yet.");

@@ -33,7 +33,7 @@ internal static class BallotViews
                 var most = invocation.Arguments.GetValue(limit);
                 var ballots = await office.Ballots.ListAsync(
                     invocation.Arguments.GetValue(status),
-                    invocation.Arguments.GetValue(run),
+                    await IdKind.Run.FindOrNullAsync(office, invocation.Arguments.GetValue(run), cancellationToken),
                     most,
                     cancellationToken
                 );
@@ -76,7 +76,7 @@ internal static class BallotViews
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var ballot = await FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
+                var ballot = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var lines = await office.Ballots.RecordAsync(ballot.BallotId, cancellationToken);
                 var records = lines.Select(line => BallotRecord.Parse(line.Line)).ToList();
                 var view = new { ballot, record = lines.Select(line => JsonSerializer.Deserialize<JsonElement>(line.Line)) };
@@ -87,7 +87,11 @@ internal static class BallotViews
         return command;
     }
 
-    public static Argument<Guid> Id() => CommonOptions.Id("BALLOT-ID", "The ballot's id, from `ballots list`.");
+    public static Argument<string> Id() => CommonOptions.Id("BALLOT-ID", "The ballot's id, from `ballots list`.");
+
+    /// <exception cref="CommandFailure">No ballot matches, or several do.</exception>
+    public static async Task<BallotInfo> FindAsync(Office office, string id, CancellationToken cancellationToken) =>
+        await FindAsync(office, await IdKind.Ballot.FindAsync(office, id, cancellationToken), cancellationToken);
 
     /// <exception cref="CommandFailure">There is none.</exception>
     public static async Task<BallotInfo> FindAsync(Office office, Guid id, CancellationToken cancellationToken) =>

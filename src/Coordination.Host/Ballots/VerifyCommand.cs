@@ -13,11 +13,11 @@ internal static class VerifyCommand
 
     public static Command Build(Terminal terminal)
     {
-        var id = new Argument<Guid?>("BALLOT-ID")
+        var id = new Argument<string?>("BALLOT-ID")
         {
             Description = "The ballot's id.",
             Arity = ArgumentArity.ZeroOrOne,
-            CustomParser = CommonOptions.Id,
+            CustomParser = CommonOptions.IdText,
         };
         var all = new Option<bool>("--all") { Description = "Verify every ballot whose voting has ended." };
         var command = new Command("verify", "Recount ballots to check that their records are unaltered and follow the rules.")
@@ -27,7 +27,7 @@ internal static class VerifyCommand
         }.WithExamples("coordination ballots verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55", "coordination ballots verify --all --json");
         command.Validators.Add(result =>
         {
-            if (result.GetValue(id) is null == !result.GetValue(all))
+            if (result.GetResult(id) is { Tokens.Count: > 0 } == result.GetValue(all))
                 result.AddError("Give a BALLOT-ID or --all.");
         });
         Invocation.Attach(

@@ -276,7 +276,8 @@ internal static class BudgetsCommand
         return command;
     }
 
-    private static Argument<string> Id() => new("ID") { Description = "The budget's id, from `budgets list`." };
+    private static Argument<string> Id() =>
+        new("ID") { Description = "The budget's id, from `budgets list`. The id after run: may be shortened." };
 
     private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 
@@ -300,6 +301,8 @@ internal static class BudgetsCommand
 
     private static async Task<BudgetSummary> FindAsync(Office office, string id, CancellationToken cancellationToken)
     {
+        if (id.Split(':') is ["run", var run] && ShortId.IsValid(run))
+            id = $"run:{await IdKind.Run.FindAsync(office, run, cancellationToken)}";
         if (await office.Budgets.FindAsync(id, cancellationToken) is { } budget)
             return BudgetSummary.Of(budget);
         var hint = Nearest.Hint(id, (await office.Budgets.ListAsync(cancellationToken)).Select(one => one.Id));

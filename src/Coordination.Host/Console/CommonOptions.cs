@@ -7,15 +7,25 @@ namespace Coordination.Host.CommandLine;
 /// <summary>Options several lists take.</summary>
 internal static class CommonOptions
 {
-    public static Option<Guid?> Run() =>
+    public static Option<string?> Run() =>
         new("--run")
         {
             Description = "Include only this run.",
             HelpName = "RUN-ID",
-            CustomParser = Id,
+            CustomParser = IdText,
         };
 
-    /// <summary>Reads an id, or says what one looks like.</summary>
+    /// <summary>Accepts a whole or shortened id of something that exists.</summary>
+    public static string? IdText(ArgumentResult given)
+    {
+        if (given.Tokens is not [var token, ..])
+            return null;
+        if (!ShortId.IsValid(token.Value))
+            given.AddError($"'{token.Value}' is not an id. {ShortId.Expected}");
+        return token.Value;
+    }
+
+    /// <summary>Accepts only a whole id.</summary>
     public static Guid? Id(ArgumentResult given)
     {
         if (given.Tokens is not [var token, ..])
@@ -35,36 +45,33 @@ internal static class CommonOptions
         }.Within(1, 10_000, "--limit must be from 1 to 10000.");
 
     /// <summary>An id that has to be given.</summary>
-    public static Argument<Guid> Id(string name, string description) =>
-        new(name) { Description = description, CustomParser = given => Id(given) ?? Guid.Empty };
+    public static Argument<string> Id(string name, string description) => new(name) { Description = description, CustomParser = IdText };
 
-    /// <summary>Refuses in these words what is out of range or no number at all.</summary>
-    public static Option<T> Within<T>(this Option<T> option, double least, double most, string otherwise)
+    /// <summary>Refuses in these words what is out of range or no number at all. With a unit, a duration such as 10m is converted to that unit.</summary>
+    public static Option<T> Within<T>(this Option<T> option, double least, double most, string otherwise, TimeSpan? unit = null)
     {
-        option.CustomParser = given => Number<T>(given, least, most, otherwise);
+        option.CustomParser = given => Number<T>(given, least, most, otherwise, unit);
         return option;
     }
 
-    /// <inheritdoc cref="Within{T}(Option{T}, double, double, string)"/>
-    public static Argument<T> Within<T>(this Argument<T> argument, double least, double most, string otherwise)
+    /// <inheritdoc cref="Within{T}(Option{T}, double, double, string, TimeSpan?)"/>
+    public static Argument<T> Within<T>(this Argument<T> argument, double least, double most, string otherwise, TimeSpan? unit = null)
     {
-        argument.CustomParser = given => Number<T>(given, least, most, otherwise);
+        argument.CustomParser = given => Number<T>(given, least, most, otherwise, unit);
         return argument;
     }
 
-    private static T? Number<T>(ArgumentResult given, double least, double most, string otherwise)
+    private static T? Number<T>(ArgumentResult given, double least, double most, string otherwise, TimeSpan? unit)
     {
         if (given.Tokens is not [var token, ..])
             return default;
         var type = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);
-        if (
-            double.TryParse(token.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
-            && value >= least
-            && value <= most
-            && (type == typeof(double) || double.IsInteger(value))
-        )
+        var number = double.TryParse(token.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var plain)
+            ? plain
+            : Times.TryDuration(token.Value) / unit;
+        if (number is { } value && value >= least && value <= most && (type == typeof(double) || double.IsInteger(value)))
             return (T)Convert.ChangeType(value, type, CultureInfo.InvariantCulture);
-        given.AddError($"'{token.Value}': {otherwise}");
+        given.AddError($"'{token.Value}': {otherwise}{(unit is null ? "" : " A number may have one of the units s, m, h, d and w.")}");
         return default;
     }
 }

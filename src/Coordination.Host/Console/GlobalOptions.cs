@@ -31,10 +31,11 @@ internal static class GlobalOptions
     public static Option<double?> ConnectTimeout { get; } =
         new Option<double?>("--connect-timeout")
         {
-            Description = "Seconds to wait for a broker or database that is unreachable. Default: 10; host and migrate wait indefinitely.",
+            Description =
+                "How long to wait for an unreachable broker or database, such as 30 or 2m. Default: 10; host and migrate wait indefinitely.",
             HelpName = "SECONDS",
             Recursive = true,
-        }.Within(0, 86_400, "--connect-timeout must be from 0 to 86400 seconds.");
+        }.Within(0, 86_400, "--connect-timeout must be from 0 to 86400 seconds.", Times.Second);
 
     public static IEnumerable<Option> All => [Broker, Database, Json, Verbose, ConnectTimeout];
 }

@@ -5,6 +5,8 @@ namespace Coordination.Host.CommandLine;
 /// <summary>Parses durations and points in time. Each method returns null if the option was not given.</summary>
 internal static class Times
 {
+    public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
     private static readonly string[] Formats =
     [
         "yyyy-MM-dd'T'HH:mmzzz",
@@ -41,6 +43,6 @@ internal static class Times
     }
 
     // A bare number could mean any unit.
-    private static TimeSpan? TryDuration(string text) =>
+    public static TimeSpan? TryDuration(string text) =>
         text is [.., > '9'] && QueryValues.Milliseconds(text) is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null;
 }

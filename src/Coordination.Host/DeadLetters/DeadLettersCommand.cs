@@ -37,7 +37,7 @@ internal static class DeadLettersCommand
                 var filter = new LetterFilter
                 {
                     Reason = invocation.Arguments.GetValue(reason),
-                    GroupId = invocation.Arguments.GetValue(run),
+                    GroupId = await IdKind.RunOfDeadLetter.FindOrNullAsync(office, invocation.Arguments.GetValue(run), cancellationToken),
                     MessageType = invocation.Arguments.GetValue(type),
                     Settled = invocation.Arguments.GetValue(all),
                 };

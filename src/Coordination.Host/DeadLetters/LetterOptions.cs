@@ -31,7 +31,7 @@ internal static class LetterOptions
             },
         };
 
-    public static (Option<string?> Reason, Option<Guid?> Run, Option<string?> Type) Filter() =>
+    public static (Option<string?> Reason, Option<string?> Run, Option<string?> Type) Filter() =>
         (
             new Option<string?>("--reason") { Description = "Select only this reason code.", HelpName = "CODE" },
             CommonOptions.Run(),

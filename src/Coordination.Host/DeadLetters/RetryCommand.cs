@@ -65,7 +65,7 @@ internal static class RetryCommand
                     var filter = new LetterFilter
                     {
                         Reason = given.GetValue(reason),
-                        GroupId = given.GetValue(run),
+                        GroupId = await IdKind.RunOfDeadLetter.FindOrNullAsync(office, given.GetValue(run), cancellationToken),
                         MessageType = given.GetValue(type),
                     };
                     which = await office.DeadLetters.IdsAsync(filter, given.GetValue(limit), cancellationToken);

@@ -31,7 +31,7 @@ internal static class EffectsCommand
     {
         var run = CommonOptions.Run();
         var status = new Option<string?>("--status") { Description = "Show only effects with this status.", HelpName = "STATUS" };
-        status.AcceptOnlyFromAmong(Statuses);
+        status.AcceptOnlyFromAmong([.. Statuses, "in-doubt", "not-done", "given-up"]);
         var limit = CommonOptions.Limit();
         var command = new Command("list", "List effects, most recently changed first.") { run, status, limit }
             .WithNotes(
@@ -47,7 +47,7 @@ internal static class EffectsCommand
                 "  givenup    a person answered compensate; the outcome remains unknown"
             )
             .WithExamples(
-                "coordination effects list --status indoubt",
+                "coordination effects list --status in-doubt",
                 "coordination effects list --run 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55 --json"
             );
         Invocation.Attach(
@@ -58,8 +58,8 @@ internal static class EffectsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var most = invocation.Arguments.GetValue(limit);
                 var effects = await office.Effects.ListAsync(
-                    invocation.Arguments.GetValue(run),
-                    invocation.Arguments.GetValue(status),
+                    await IdKind.Run.FindOrNullAsync(office, invocation.Arguments.GetValue(run), cancellationToken),
+                    invocation.Arguments.GetValue(status)?.Replace("-", "", StringComparison.Ordinal),
                     most,
                     cancellationToken
                 );
@@ -94,7 +94,7 @@ internal static class EffectsCommand
     private static Command Resolve(Terminal terminal)
     {
         var run = RunsCommand.RunId();
-        var key = new Argument<string>("KEY") { Description = "The effect's key or a prefix of it, from `effects list`." };
+        var key = new Argument<string>("KEY") { Description = "The effect's key or a short form of it, from `effects list`." };
         var verdict = new Argument<string>("VERDICT")
         {
             Description = "happened, did-not-happen or compensate (fail the step and compensate the run).",
@@ -138,7 +138,7 @@ internal static class EffectsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (effect, isOver) = await FindAsync(
                     office,
-                    await RunReference.FindAsync(office, invocation.Arguments.GetValue(run)!, cancellationToken),
+                    await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(run)!, cancellationToken),
                     invocation.Arguments.GetValue(key)!,
                     cancellationToken
                 );
@@ -186,7 +186,7 @@ internal static class EffectsCommand
     {
         var details = await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
         var effects = await office.Effects.ListAsync(runId, status: null, int.MaxValue, cancellationToken);
-        var meant = effects.Where(effect => effect.Key.StartsWith(key, StringComparison.OrdinalIgnoreCase)).ToList();
+        var meant = effects.Where(effect => ShortId.Abbreviates(key, effect.Key)).ToList();
         if (meant.Count == 0)
             throw new CommandFailure(ExitCode.NotFound, $"Run {runId} has no effect {key}.");
         if (meant.Count > 1)

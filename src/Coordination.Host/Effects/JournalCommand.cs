@@ -26,7 +26,7 @@ internal static class JournalCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var runId = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var runId = await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 var lines = await AllAsync(office.Effects, runId, cancellationToken);
                 if (lines.Count == 0)
                     await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
@@ -40,31 +40,45 @@ internal static class JournalCommand
     private static Command Verify(Terminal terminal)
     {
         var id = RunsCommand.RunId();
-        var command = new Command("verify", "Check that no journal record of a run was changed, removed or inserted.") { id }
+        id.Arity = ArgumentArity.ZeroOrOne;
+        var all = new Option<bool>("--all") { Description = "Verify every run that has a journal, and name the first 100 that fail." };
+        var command = new Command("verify", "Check that no journal record of a run was changed, removed or inserted.") { id, all }
             .WithNotes(
                 "It also detects truncation, and exits with code 1 at the first wrong record.",
                 "The tables' owner could rewrite the entire hash chain. To detect that, store the printed record count elsewhere and compare it periodically."
             )
-            .WithExamples("coordination journal verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55");
+            .WithExamples("coordination journal verify 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55", "coordination journal verify --all");
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(id) is { Tokens.Count: > 0 } == result.GetValue(all))
+                result.AddError("Give either a RUN or --all.");
+        });
         Invocation.Attach(
             command,
             terminal,
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var runId = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
-                var (records, fault) = await office.Effects.VerifyAsync(runId, cancellationToken);
-                if (records == 0 && fault is null)
-                    await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
-                var erasure = office.IsTeam ? null : await RecordedErasure.FindAsync(office.Views, runId, cancellationToken);
-                if (erasure is { JournalFault: { } earlier })
-                    throw new CommandFailure(
-                        ExitCode.Failed,
-                        $"The journal of run {runId} failed verification before it was {erasure.InWords}: {earlier}."
+                if (invocation.Arguments.GetValue(all))
+                {
+                    var (runs, total) = await JournalCheck.AllAsync(office, cancellationToken);
+                    invocation.Output.Show(
+                        new
+                        {
+                            runs,
+                            records = total,
+                            whole = true,
+                        },
+                        _ => invocation.Output.Line($"{total:N0} records of {runs:N0} run(s) verified, intact.")
                     );
-                var erased = erasure is null ? "" : $" Its content was {erasure.InWords}, and the journal was intact before that.";
+                    return ExitCode.Ok;
+                }
+                var runId = await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var (records, fault, erasure) = await JournalCheck.OfAsync(office, runId, cancellationToken);
                 if (fault is not null)
-                    throw new CommandFailure(ExitCode.Failed, $"The journal of run {runId} failed verification: {fault}.{erased}");
+                    throw new CommandFailure(ExitCode.Failed, fault);
+                if (records == 0)
+                    await RunsCommand.DetailsAsync(office, runId, withHistory: false, cancellationToken);
                 invocation.Output.Show(
                     new
                     {
@@ -73,7 +87,7 @@ internal static class JournalCommand
                         whole = true,
                         erasedAt = erasure?.At,
                     },
-                    _ => invocation.Output.Line($"{records:N0} records verified, intact.{erased}")
+                    _ => invocation.Output.Line($"{records:N0} records verified, intact.{JournalCheck.Note(erasure)}")
                 );
                 return ExitCode.Ok;
             }

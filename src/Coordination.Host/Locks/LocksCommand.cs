@@ -146,8 +146,9 @@ internal static class LocksCommand
             terminal,
             async (invocation, cancellationToken) =>
             {
-                var ((tenant, name), holder) = (options.Key(invocation), invocation.Arguments.GetValue(run)!.Value);
+                var (tenant, name) = options.Key(invocation);
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
+                var holder = await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(run)!, cancellationToken);
                 var released = await office.LockDesk.ReleaseAsync(
                     Viewer.AtCommandLine(Environment.UserName),
                     tenant,

@@ -23,7 +23,12 @@ internal static class AuditCommand
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var most = invocation.Arguments.GetValue(limit);
-                var filter = new AuditFilter(invocation.Arguments.GetValue(by), null, invocation.Arguments.GetValue(run), null);
+                var filter = new AuditFilter(
+                    invocation.Arguments.GetValue(by),
+                    null,
+                    await IdKind.Run.FindOrNullAsync(office, invocation.Arguments.GetValue(run), cancellationToken),
+                    null
+                );
                 var rows = (await office.Audit.ListAsync(filter, after: null, most, cancellationToken)).Rows;
                 invocation.Output.Show(
                     rows,

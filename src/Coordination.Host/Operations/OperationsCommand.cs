@@ -72,7 +72,7 @@ internal static class OperationsCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var operation = await FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
+                var operation = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 invocation.Output.Show(
                     operation,
                     _ =>
@@ -102,7 +102,7 @@ internal static class OperationsCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var operation = await FindAsync(office, invocation.Arguments.GetValue(id), cancellationToken);
+                var operation = await FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 try
                 {
                     await office.Runner.TurnAsync(operation.Id, status, Viewer.AtCommandLine(Environment.UserName), cancellationToken);
@@ -118,8 +118,9 @@ internal static class OperationsCommand
         return command;
     }
 
-    private static Argument<Guid> Id() => CommonOptions.Id("OPERATION", "The operation's id, from `operations list`.");
+    private static Argument<string> Id() => CommonOptions.Id("OPERATION", "The operation's id, from `operations list`.");
 
-    private static async Task<Operation> FindAsync(Office office, Guid id, CancellationToken cancellationToken) =>
-        await office.Desk.FindAsync(id, cancellationToken) ?? throw new CommandFailure(ExitCode.NotFound, $"There is no operation {id}.");
+    private static async Task<Operation> FindAsync(Office office, string id, CancellationToken cancellationToken) =>
+        await office.Desk.FindAsync(await IdKind.Operation.FindAsync(office, id, cancellationToken), cancellationToken)
+        ?? throw new CommandFailure(ExitCode.NotFound, $"There is no operation {id}.");
 }

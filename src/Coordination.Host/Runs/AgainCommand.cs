@@ -55,7 +55,7 @@ internal static class AgainCommand
                 var run = (
                     await RunsCommand.DetailsAsync(
                         office,
-                        await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
+                        await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
                         withHistory: false,
                         cancellationToken
                     )

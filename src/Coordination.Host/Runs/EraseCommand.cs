@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Host.CommandLine;
+using Coordination.Host.Serving;
 
 namespace Coordination.Host.Runs;
 
@@ -44,7 +45,7 @@ internal static class EraseCommand
         command.Validators.Add(result =>
         {
             var ids = result.GetResult(runs)?.Tokens ?? [];
-            if (ids.FirstOrDefault(id => !RunReference.IsValid(id.Value)) is { } invalid)
+            if (ids.FirstOrDefault(id => !ShortId.IsValid(id.Value)) is { } invalid)
                 result.AddError($"'{invalid.Value}' is not the id of a run or ballot.");
             else if (
                 new[] { ids.Count > 0, result.GetResult(label) is not null, result.GetResult(query) is not null }.Count(given => given) != 1
@@ -73,7 +74,7 @@ internal static class EraseCommand
                 }
                 List<Guid> ids = [];
                 foreach (var run in given.GetValue(runs)!)
-                    ids.Add(await RunReference.FindAsync(office, run, cancellationToken));
+                    ids.Add(await IdKind.Run.FindAsync(office, run, cancellationToken));
                 return await office.Erasures.PlanRunsAsync(ids, options, cancellationToken);
             }
         );

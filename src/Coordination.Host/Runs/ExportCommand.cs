@@ -66,7 +66,7 @@ internal static class ExportCommand
                     var (folder, type) = (invocation.Arguments.GetValue(to)!, invocation.Arguments.GetValue(agent));
                     return await ExportUnfinishedAsync(invocation, office, folder, type, cancellationToken);
                 }
-                var runId = await RunReference.FindAsync(office, reference, cancellationToken);
+                var runId = await IdKind.Run.FindAsync(office, reference, cancellationToken);
                 var run = await ExportAsync(office, runId, invocation.Arguments.GetValue(step), cancellationToken);
                 var file = invocation.Arguments.GetValue(to) ?? $"replay-{run.RunId}.json";
                 if (file == "-")

@@ -62,6 +62,7 @@ internal static class RunPrinter
             output.Line($"not compensated  {left}");
         if (details.Undo is { } undo)
             output.Line($"compensation requested by {undo.By}{(undo.Reason is null ? "" : $": {undo.Reason}")}");
+        RemainingEffects.Print(details.UncompensatedEffects ?? [], output);
         foreach (var mark in run.Marks ?? [])
             output.Line($"mark         {mark.Kind}{(mark.StepId is null ? "" : $" at {mark.StepId}")}: {mark.Reason}");
         output.Write(Steps(details.Steps));

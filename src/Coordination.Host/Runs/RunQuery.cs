@@ -8,6 +8,8 @@ namespace Coordination.Host.Runs;
 internal static class RunQuery
 {
     private static readonly TimeSpan ListLag = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <exception cref="CommandFailure">The query is invalid.</exception>
     public static ParsedQuery Parse(string text)
@@ -25,7 +27,13 @@ internal static class RunQuery
         var now = (await database.QueryAsync($"select {Sql.Now} as at", row => row.Time("at"), cancellationToken))[0];
         var (filter, conditions) = (new RunFilterSql(database.Dialect, now), RunFilter.Of(query.Clauses, now).ToLookup(NeedsList));
         var (direct, listed) = (filter.All([.. conditions[false]]), filter.All([.. conditions[true]]));
-        if (conditions.Contains(true) && !await IsListCurrentAsync(database, now - ListLag, cancellationToken))
+        if (
+            conditions.Contains(true)
+            && !(
+                await IsListFilledAsync(database, now - ListLag, cancellationToken)
+                && await CatchesUpAsync(database, now, cancellationToken)
+            )
+        )
         {
             throw new CommandFailure(
                 ExitCode.Failed,
@@ -40,8 +48,28 @@ internal static class RunQuery
     private static bool NeedsList(RunCondition condition) =>
         condition is not (RunCondition.Labels or RunCondition.Statuses or RunCondition.Times { Column: "accepted_at" or "ended_at" });
 
+    /// <summary>Waits briefly until the list reflects every history entry from before the query. A monitor may have stopped a moment ago.</summary>
+    private static async Task<bool> CatchesUpAsync(IQueries database, DateTimeOffset asked, CancellationToken cancellationToken)
+    {
+        var position = Sql.Raw(database.Dialect.IsSqlite ? "h.rowid" : "h.tx");
+        var (time, began) = (TimeProvider.System, TimeProvider.System.GetTimestamp());
+        var from = (await new ProjectionReads(database).StateAsync(cancellationToken))?.Position ?? 0;
+        Sql missing = $"""
+            select 1 as found from coordination.run_history h join coordination.run r on r.run_id = h.run_id
+            left join coordination.monitor_run m on m.run_id = h.run_id
+            where {position} >= {from} and h.type <> 'joined' and h.at <= {asked} and (m.run_id is null or m.updated_at < h.at) limit 1
+            """;
+        while (await database.QueryAsync(missing, _ => true, cancellationToken) is [true])
+        {
+            if (time.GetElapsedTime(began) >= CatchUpTime)
+                return false;
+            await Task.Delay(PollInterval, time, cancellationToken);
+        }
+        return true;
+    }
+
     /// <summary>Whether the list is filled, and has the status of the newest runs that had time to reach it.</summary>
-    private static async Task<bool> IsListCurrentAsync(IQueries database, DateTimeOffset before, CancellationToken cancellationToken) =>
+    private static async Task<bool> IsListFilledAsync(IQueries database, DateTimeOffset before, CancellationToken cancellationToken) =>
         await database.QueryAsync(
             $"""
             select 1 as found from coordination.monitor_projection where name = 'runs' and filled and not exists (

@@ -126,6 +126,9 @@ internal sealed record RunDetails(RunRow Run, IReadOnlyList<StepRow> Steps, IRea
     /// <summary>The runs that its steps have asked for.</summary>
     public ChildrenView? Children { get; init; }
 
+    /// <summary>The effects that may still apply although the run has failed, expired or was cancelled; null for other runs.</summary>
+    public IReadOnlyList<EffectInfo>? UncompensatedEffects { get; init; }
+
     /// <summary>Who had the run undone after its end, and why.</summary>
     public RunCancel? Undo { get; init; }
 

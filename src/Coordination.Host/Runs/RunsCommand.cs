@@ -27,11 +27,11 @@ internal static class RunsCommand
 
     public static Argument<string> RunId()
     {
-        var id = new Argument<string>("RUN") { Description = "The run's id or a prefix of it." };
+        var id = new Argument<string>("RUN") { Description = "The run's id or a short form of it." };
         id.Validators.Add(result =>
         {
-            if (result.Tokens is [var given] && !RunReference.IsValid(given.Value))
-                result.AddError($"'{given.Value}' is not a run id. Expected a UUID such as 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55.");
+            if (result.Tokens is [var given] && !ShortId.IsValid(given.Value))
+                result.AddError($"'{given.Value}' is not a run id. {ShortId.Expected}");
         });
         return id;
     }
@@ -204,7 +204,7 @@ internal static class RunsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var details = await DetailsAsync(
                     office,
-                    await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
+                    await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
                     invocation.Arguments.GetValue(history),
                     cancellationToken
                 );
@@ -214,6 +214,7 @@ internal static class RunsCommand
                     Children = await office.Tree.ChildrenAsync(details.Run.RunId, moment: null, cancellationToken),
                     Transcript = await transcript.ReadAsync(invocation, office, details.Run.RunId, cancellationToken),
                     Labels = await LabelReads.OfAsync(office.Views, details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
+                    UncompensatedEffects = await RemainingEffects.OfAsync(office.Effects, details, cancellationToken),
                     Undo = await office.Tree.UndoAsync(details.Run.RunId, cancellationToken),
                     Rerun = await office.Tree.RerunsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
                     LockWaits = await office.Locks.WaitsAsync(details.Run.JoinedRunId ?? details.Run.RunId, cancellationToken),
@@ -264,7 +265,7 @@ internal static class RunsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var run = await UnfinishedAsync(
                     office,
-                    await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
+                    await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
                     cancellationToken
                 );
                 await office.ActAsync(
@@ -312,7 +313,7 @@ internal static class RunsCommand
                 var runId = (
                     await DetailsAsync(
                         office,
-                        await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
+                        await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
                         withHistory: false,
                         cancellationToken
                     )
@@ -360,7 +361,7 @@ internal static class RunsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var run = await UnfinishedAsync(
                     office,
-                    await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
+                    await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken),
                     cancellationToken
                 );
                 await office.ActAsync(

@@ -37,7 +37,7 @@ internal static class SendCommand
                     given == "-" ? await InputFile.ReadAsync(given, terminal, FileLimits.RunMessage, cancellationToken) : given
                 );
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var runId = await RunReference.FindAsync(office, arguments.GetValue(run)!, cancellationToken);
+                var runId = await IdKind.Run.FindAsync(office, arguments.GetValue(run)!, cancellationToken);
                 var receipt = await SendAsync(office, runId, arguments.GetValue(name)!, json, arguments.GetValue(id), cancellationToken);
                 // A team cannot write the audit log. The message itself names its login.
                 if (!receipt.IsRepeat && !office.IsTeam)

@@ -67,10 +67,10 @@ internal static class SubmitCommand
         var wait = new Option<bool>("--wait") { Description = "Wait until the run ends. Exits with code 0 only if it completed." };
         var timeout = new Option<double>("--timeout")
         {
-            Description = "With --wait: the maximum number of seconds to wait, counted from the start time.",
+            Description = "With --wait: how long to wait after the start time, such as 90 or 10m.",
             HelpName = "SECONDS",
             DefaultValueFactory = _ => 3_600,
-        }.Within(0.001, 2_592_000, "--timeout must be more than 0 and at most 2592000 seconds (30 days).");
+        }.Within(0.001, 2_592_000, "--timeout must be more than 0 and at most 2592000 seconds (30 days).", Times.Second);
         var command = new Command("submit", "Validate a plan, submit it as a run, and print the run's id.")
         {
             file,

@@ -52,7 +52,7 @@ internal static class WatchCommand
                 var isFeed = cursor is not null || invocation.Arguments.GetValue(feed);
                 invocation.Output.IsJsonLines = isFeed;
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var run = await RunReference.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
+                var run = await IdKind.Run.FindAsync(office, invocation.Arguments.GetValue(id)!, cancellationToken);
                 if (isFeed)
                     return await WatchedFeed.PrintAsync(office, run, cursor, invocation.Output, cancellationToken);
                 await using var text = await WatchedText.OpenAsync(office, run, invocation.Output, cancellationToken);

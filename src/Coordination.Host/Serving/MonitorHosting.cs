@@ -132,6 +132,8 @@ internal static class MonitorHosting
                 options.SlidingExpiration = false;
             })
             .AddOpenIdConnect(options => SignIn.Configure(options, settings, oidc));
+        if (!string.IsNullOrWhiteSpace(oidc.ApiAudience))
+            ApiTokens.Add(services, settings, oidc);
     }
 
     public static IEnumerable<MonitorRole> Roles(ClaimsPrincipal user, OidcSettings oidc) =>

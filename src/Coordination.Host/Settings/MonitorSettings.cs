@@ -53,6 +53,8 @@ internal sealed class MonitorSettings
             yield return $"{section}:Oidc:Authority is {authority}: it must use https, unless it is on this machine.";
         if (string.IsNullOrWhiteSpace(Oidc.ClientId))
             yield return $"{section}:Oidc:ClientId is missing.";
+        else if (Oidc.ApiAudience?.TrimEnd('/') == Oidc.ClientId.TrimEnd('/'))
+            yield return $"{section}:Oidc:ApiAudience equals ClientId, so the API would accept ID tokens. Give the API its own audience.";
         foreach (var (value, role) in Oidc.Roles.Where(pair => MonitorRoles.Parse(pair.Value) is null))
             yield return $"{section}:Oidc:Roles:{value} is \"{role}\": the valid roles are {Roles}.";
     }
@@ -68,6 +70,9 @@ internal sealed class OidcSettings
 {
     public string Authority { get; set; } = "";
     public string ClientId { get; set; } = "";
+
+    /// <summary>The audience of the bearer tokens that the monitor's API accepts. Without it, the API accepts only cookies.</summary>
+    public string? ApiAudience { get; set; }
 
     /// <summary>A file that holds the client's secret.</summary>
     public string? ClientSecretFile { get; set; }

@@ -16,6 +16,8 @@ internal static class PlanFile
     // Escapes would make a text in other letters than these larger than it is.
     private static readonly JsonSerializerOptions AsSent = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
     public static async Task<RunPlan> ReadAsync(string file, Terminal terminal, string requester, CancellationToken cancellationToken)
     {
         var text = await InputFile.ReadAsync(file, terminal, FileLimits.Plan, cancellationToken);
@@ -40,7 +42,7 @@ internal static class PlanFile
         try
         {
             // The contract reader below sees the plan inside a message; only here the line of a JSON fault is the file's own.
-            using var document = JsonDocument.Parse(text);
+            using var document = JsonDocument.Parse(text, Lenient);
             plan = document.RootElement.Clone();
         }
         catch (JsonException exception)
@@ -110,7 +112,8 @@ internal static class PlanFile
     {
         try
         {
-            return plan.Deserialize<RunPlan>(ContractJson.Options);
+            // Serializing removes the comments and trailing commas.
+            return JsonSerializer.SerializeToElement(plan, AsSent).Deserialize<RunPlan>(ContractJson.Options);
         }
         catch (JsonException)
         {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Coordination.Host.CommandLine;
-using Coordination.Host.Runs;
 using Coordination.Host.Serving;
 using Coordination.Workers;
 
@@ -25,15 +24,15 @@ internal static class StopCommands
         kind.HelpName = "WHAT";
         var name = new Argument<string?>("NAME")
         {
-            Description = "The name of the target, or a run's id or a prefix of it.",
+            Description = "The name of the target, or a run's id or a short form of it.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var note = new Option<string?>("--note") { Description = "The reason, which is shown with the stop.", HelpName = "TEXT" };
         var length = new Option<long?>("--for")
         {
-            Description = "Resume automatically after this many seconds, 1 to 31536000.",
+            Description = "Resume automatically after this time, such as 90 or 10m; at most 365d.",
             HelpName = "SECONDS",
-        }.Within(1, 31_536_000, "--for must be from 1 to 31536000 seconds.");
+        }.Within(1, 31_536_000, "--for must be from 1 to 31536000 seconds.", Times.Second);
         var command = new Command("stop", "Pause effects and model calls until `coordination resume`.")
         {
             kind,
@@ -43,7 +42,7 @@ internal static class StopCommands
         }.WithExamples(
             "coordination stop agent refund --note \"the bank books twice\"",
             "coordination stop tool refund",
-            "coordination stop everything --for 600",
+            "coordination stop everything --for 10m",
             "coordination stop tree 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55"
         );
         command.Aliases.Add("pause");
@@ -83,7 +82,7 @@ internal static class StopCommands
             (Everything, null) => null,
             (Everything, _) => "A stop of everything takes no name.",
             (_, null) => $"The name of the {kind} is missing. Usage: {PrintedCommand.Of("stop", kind, "NAME")}",
-            ("run" or "tree", _) when !RunReference.IsValid(name) => $"'{name}' is not a run id.",
+            ("run" or "tree", _) when !ShortId.IsValid(name) => $"'{name}' is not a run id.",
             _ => null,
         };
         if (fault is not null)
@@ -99,8 +98,8 @@ internal static class StopCommands
             "agent" => StopTarget.Agent(name!),
             "tool" => StopTarget.Tool(name!),
             "model" => StopTarget.Model(name!),
-            "run" => StopTarget.Run(await RunReference.FindAsync(office, name!, cancellationToken)),
-            _ => StopTarget.Tree(await RunReference.FindAsync(office, name!, cancellationToken)),
+            "run" => StopTarget.Run(await IdKind.Run.FindAsync(office, name!, cancellationToken)),
+            _ => StopTarget.Tree(await IdKind.Run.FindAsync(office, name!, cancellationToken)),
         };
 
     /// <summary>What is stopped, in words that <c>stop</c> takes: a tree by a run of it.</summary>
@@ -131,7 +130,7 @@ internal static class StopCommands
 
     private static Command Resume(Terminal terminal)
     {
-        var id = new Argument<string>("STOP") { Description = "The stop's id or a prefix of it, from `stops`, or all." };
+        var id = new Argument<string>("STOP") { Description = "The stop's id or a short form of it, from `stops`, or all." };
         var command = new Command("resume", "End a stop. The paused work resumes gradually.") { id }.WithExamples(
             "coordination resume 0199e0f2-7d5c-7cc0-a0a5-4f7a2f3c1d55",
             "coordination resume all"
@@ -142,7 +141,7 @@ internal static class StopCommands
             async (invocation, cancellationToken) =>
             {
                 var given = invocation.Arguments.GetValue(id)!;
-                if (given != "all" && !RunReference.IsValid(given))
+                if (given != "all" && !ShortId.IsValid(given))
                     throw new CommandFailure(
                         ExitCode.Usage,
                         $"'{given}' is not a stop id. Use an id from `coordination stops`, or `all` to end every stop."
@@ -150,9 +149,9 @@ internal static class StopCommands
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var (stops, ended) = (await office.Stops.ListAsync(cancellationToken: cancellationToken), new List<FleetStop>());
                 if (given != "all")
-                    stops = [.. stops.Where(stop => $"{stop.Id}".StartsWith(given, StringComparison.OrdinalIgnoreCase))];
+                    stops = ShortId.Among(stops, stop => stop.Id, given);
                 if (given != "all" && stops.Count > 1)
-                    throw new CommandFailure(ExitCode.Usage, $"Several stop ids begin with {given}. Give a longer prefix.");
+                    throw new CommandFailure(ExitCode.Usage, $"Several stop ids match {given}. Give more digits.");
                 foreach (var stop in stops)
                 {
                     if (await office.Stops.ResumeAsync(stop.Id, Environment.UserName, cancellationToken))
@@ -179,7 +178,16 @@ internal static class StopCommands
     private static Command List(Terminal terminal)
     {
         var all = new Option<bool>("--all") { Description = "Include stops that have ended." };
-        var command = new Command("stops", "Show what is stopped, by whom and why.") { all }.WithExamples("coordination stops");
+        var verb = new Argument<string?>("list")
+        {
+            Description = "Optional: `stops list` is the same as `stops`.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        verb.AcceptOnlyFromAmong("list");
+        var command = new Command("stops", "Show what is stopped, by whom and why.") { verb, all }.WithExamples(
+            "coordination stops",
+            "coordination stops list --all"
+        );
         Invocation.Attach(
             command,
             terminal,

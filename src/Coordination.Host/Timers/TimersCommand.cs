@@ -33,7 +33,11 @@ internal static class TimersCommand
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 var most = invocation.Arguments.GetValue(limit);
-                var runId = await JoinedRuns.ResolveAsync(office.Units, invocation.Arguments.GetValue(run), cancellationToken);
+                var runId = await JoinedRuns.ResolveAsync(
+                    office.Units,
+                    await IdKind.Run.FindOrNullAsync(office, invocation.Arguments.GetValue(run), cancellationToken),
+                    cancellationToken
+                );
                 var timers = await office.Timers.ListAsync(runId, most, cancellationToken);
                 invocation.Output.Show(
                     timers.Select(timer => new
@@ -69,10 +73,11 @@ internal static class TimersCommand
     private static Command Move(Terminal terminal)
     {
         var token = Token();
-        var seconds = new Argument<long>("SECONDS") { Description = "The delay from now, 0 to 2592000 (30 days)." }.Within(
+        var seconds = new Argument<long>("SECONDS") { Description = "The delay from now, such as 0, 90 or 10m; at most 30d." }.Within(
             0,
             2_592_000,
-            "SECONDS must be from 0 to 2592000 (30 days)."
+            "SECONDS must be from 0 to 2592000 (30 days).",
+            Times.Second
         );
         var note = Note();
         var command = new Command("move", "Reschedule a timer.") { token, seconds, note }.WithExamples(
@@ -84,7 +89,7 @@ internal static class TimersCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var timer = await PendingAsync(office, invocation.Arguments.GetValue(token), cancellationToken);
+                var timer = await PendingAsync(office, invocation.Arguments.GetValue(token)!, cancellationToken);
                 var delay = invocation.Arguments.GetValue(seconds);
                 await ActAsync(office, OperationKind.TimerMove, timer, delay, invocation.Arguments.GetValue(note), cancellationToken);
                 invocation.Output.Show(
@@ -112,7 +117,7 @@ internal static class TimersCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var timer = await PendingAsync(office, invocation.Arguments.GetValue(token), cancellationToken);
+                var timer = await PendingAsync(office, invocation.Arguments.GetValue(token)!, cancellationToken);
                 await ActAsync(office, OperationKind.TimerCancel, timer, null, invocation.Arguments.GetValue(note), cancellationToken);
                 invocation.Output.Show(new { cancelled = timer }, _ => invocation.Output.Line($"Timer {timer} is cancelled."));
                 return ExitCode.Ok;
@@ -141,10 +146,15 @@ internal static class TimersCommand
             cancellationToken
         );
 
-    private static async Task<Guid> PendingAsync(Office office, Guid token, CancellationToken cancellationToken) =>
-        await office.HasTimerAsync(token, cancellationToken) ? token : throw new CommandFailure(ExitCode.NotFound, ActTimer.Gone(token));
+    private static async Task<Guid> PendingAsync(Office office, string text, CancellationToken cancellationToken)
+    {
+        var token = await IdKind.Timer.FindAsync(office, text, cancellationToken);
+        return await office.HasTimerAsync(token, cancellationToken)
+            ? token
+            : throw new CommandFailure(ExitCode.NotFound, ActTimer.Gone(token));
+    }
 
-    private static Argument<Guid> Token() => CommonOptions.Id("TOKEN", "The timer's token, from `timers list`.");
+    private static Argument<string> Token() => CommonOptions.Id("TOKEN", "The timer's token, from `timers list`.");
 
     private static Option<string?> Note() => new("--note") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 }

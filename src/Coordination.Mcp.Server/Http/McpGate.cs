@@ -35,7 +35,7 @@ internal sealed class McpGate(McpToolServerOptions options, MonitorOptions monit
             var token = await AuthenticateAsync(http);
             if (token.Principal is not { } user)
                 return Challenge(http, isInvalid: token.Failure is not null);
-            (viewer, subject) = (ViewerOf(user), (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier))?.Value);
+            (viewer, subject) = (ViewerOf(user), BearerTokens.SubjectOf(user));
         }
         var tenant = http.Request.Headers[Caller.TenantHeader].ToString() is { Length: > 0 } chosen ? chosen : null;
         var caller = new Caller(viewer with { From = http.Connection.RemoteIpAddress?.ToString() }, RequesterOf(subject ?? ""), tenant);

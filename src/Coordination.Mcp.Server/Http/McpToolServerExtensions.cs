@@ -81,13 +81,11 @@ public static class McpToolServerExtensions
 
     private static void ConfigureBearer(JwtBearerOptions bearer, McpToolServerOptions options)
     {
-        bearer.Authority = options.Authority;
-        bearer.RequireHttpsMetadata = options.Authority?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) is not true;
-        bearer.Audience = options.Audience is { Length: > 0 } audience ? audience : options.Address?.OriginalString;
-        bearer.BackchannelTimeout = TimeSpan.FromSeconds(10);
-        bearer.MapInboundClaims = false;
-        bearer.SaveToken = false;
-        bearer.TokenValidationParameters.NameClaimType = "preferred_username";
+        BearerTokens.Configure(
+            bearer,
+            options.Authority,
+            options.Audience is { Length: > 0 } audience ? audience : options.Address?.OriginalString
+        );
         options.ConfigureBearer?.Invoke(bearer);
     }
 }

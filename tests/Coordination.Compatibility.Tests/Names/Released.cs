@@ -41,7 +41,7 @@ internal static class Released
     private static bool IsStill(string released, string now) =>
         now == released
         || now + Needed == released
-        || (released.StartsWith(Id, StringComparison.Ordinal) && now == "text" + released[Id.Length..]);
+        || (released.StartsWith(Id, StringComparison.Ordinal) && IsStill("text" + released[Id.Length..], now));
 
     private const string Id = "Guid";
 

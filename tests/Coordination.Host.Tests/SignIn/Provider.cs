@@ -74,6 +74,21 @@ internal sealed class Provider : IAsyncDisposable
         rsa.Dispose();
     }
 
+    /// <summary>Issues an access token with the current <see cref="Claims"/>.</summary>
+    public string AccessToken(string audience)
+    {
+        var token = new SecurityTokenDescriptor
+        {
+            Issuer = Address,
+            Audience = audience,
+            Expires = TimeProvider.System.GetUtcNow().UtcDateTime.AddMinutes(5),
+            Claims = new Dictionary<string, object>(Claims, StringComparer.Ordinal),
+            SigningCredentials = new SigningCredentials(new RsaSecurityKey(rsa) { KeyId = "1" }, "RS256"),
+        };
+        Spoil(token);
+        return new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(token);
+    }
+
     private IResult Describe()
     {
         var known = new Dictionary<string, object>(StringComparer.Ordinal)

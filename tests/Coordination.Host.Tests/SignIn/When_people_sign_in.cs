@@ -130,6 +130,12 @@ public sealed class When_people_sign_in : IAsyncLifetime
     {
         (await visitor.StatusAsync("/coordination/api/v1/me")).ShouldBe(HttpStatusCode.Unauthorized);
         (await visitor.StatusAsync("/coordination/api/v1/events?topics=runs")).ShouldBe(HttpStatusCode.Unauthorized);
+
+        provider.Claims["roles"] = "admin";
+        using var script = new HttpClient();
+        script.DefaultRequestHeaders.Authorization = new("Bearer", provider.AccessToken(Provider.Client));
+        using var answer = await script.GetAsync(new Uri($"{url}/coordination/api/v1/me"), Cancel);
+        answer.StatusCode.ShouldBe(HttpStatusCode.Unauthorized, "tokens are accepted only with ApiAudience");
     }
 
     [Theory, Trait("req", "OPS-02")]

@@ -157,6 +157,9 @@ public sealed class A_submission(LabelledWork work) : IClassFixture<LabelledWork
         (await work.FindAsync("requester:ann label:case=list")).ShouldBe([run]);
         (await work.FindAsync("requester:bob label:case=list")).ShouldBeEmpty();
 
+        await work.EndAsync(await SubmitAsync("rest", new() { Requester = "bob" }));
+        (await ListAsync("requester:bob")).Error.ShouldContain("not current");
+
         Task<Typed> ListAsync(string query) => work.TypeAsync("runs", "list", "--query", query);
     }
 
