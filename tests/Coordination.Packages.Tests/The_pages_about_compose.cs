@@ -118,9 +118,12 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
         await CompletedAsync();
         var paid = await LedgerAsync();
 
+        var onlyServers = page.Next("docker compose down");
+        await TypeAsync(page.Next("restore save"));
         await TypeAsync(LoseTheServers);
+        await TypeAsync(onlyServers);
         await TypeAsync(page.Next("pg_restore"));
-        var (start, resume) = (page.Next("stop everything"), page.Next("resume all"));
+        var (start, resume) = (page.Next("restore begin"), page.Next("restore finish"));
         await TypeAsync(page.Next("purge_queue"));
         await TypeAsync(
             start.Replace(
@@ -130,7 +133,8 @@ public sealed partial class The_pages_about_compose(Feed feed) : IAsyncDisposabl
             )
         );
         (await AskAsync($"status FROM coordination.coord_v1_runs WHERE run_id = '{run}'")).ShouldBe("running");
-        await TypeAsync(resume);
+        (await TypeAsync(resume)).ShouldContain("agent:refund", Case.Sensitive, "the stop in the backup stays active");
+        await TypeAsync("docker compose run --rm cli resume all");
 
         await CompletedAsync();
         (await LedgerAsync()).ShouldBe(paid, "the bank was asked with the key that it knows");

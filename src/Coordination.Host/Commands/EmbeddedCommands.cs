@@ -36,6 +36,8 @@ internal static class EmbeddedCommands
         "registry list",
         "registry orphans",
         "registry users",
+        "restore save",
+        "restore status",
         "runs export",
         "runs list",
         "runs show",
@@ -52,7 +54,19 @@ internal static class EmbeddedCommands
     /// beside a running application.
     /// </summary>
     public static IReadOnlyList<string> Writing { get; } =
-    ["runs answer", "runs cancel", "effects resolve", "ballots answer", "stop", "resume", "runs erase", "records erase", "erasures apply"];
+    [
+        "runs answer",
+        "runs cancel",
+        "effects resolve",
+        "ballots answer",
+        "stop",
+        "resume",
+        "runs erase",
+        "records erase",
+        "erasures apply",
+        "restore begin",
+        "restore finish",
+    ];
 
     /// <exception cref="CommandFailure">The command does not work on a file; the message says why.</exception>
     public static void ThrowIfRefused(ParseResult arguments)

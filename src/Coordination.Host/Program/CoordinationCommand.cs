@@ -43,6 +43,7 @@ internal static class CoordinationCommand
         root.Add(LocksCommand.Build(terminal));
         root.Add(RecordsCommand.Build(terminal));
         root.Add(ErasuresCommand.Build(terminal));
+        root.Add(RestoreCommand.Build(terminal));
         root.Add(EffectsCommand.Build(terminal));
         root.Add(JournalCommand.Build(terminal));
         root.Add(BallotsCommand.Build(terminal));

@@ -68,6 +68,7 @@ internal static class Backbone
         services.AddSingleton<PausedWork>();
         services.AddSingleton<StopReach>();
         services.AddSingleton<RunExporter>();
+        services.AddSingleton<RestoredRuns>().AddSingleton<RestoreDesk>();
     }
 
     /// <summary>This process has no relay, so its messages have no grace period: the sweep of a host sends them at once.</summary>

@@ -75,6 +75,8 @@ internal sealed class Office : IAsyncDisposable
 
     public ErasureDesk Erasures => services.GetRequiredService<ErasureDesk>();
 
+    public RestoreDesk Restore => services.GetRequiredService<RestoreDesk>();
+
     public OperationStore Operations => services.GetRequiredService<OperationStore>();
 
     public RunTreeReads Tree => services.GetRequiredService<RunTreeReads>();

@@ -15,6 +15,9 @@ internal sealed class ScheduleDesk(IUnitOfWorkFactory units, ScheduleStore store
 
     private readonly ScheduleTable table = new(units.Dialect);
 
+    /// <summary>Names a schedule in the audit log.</summary>
+    public static string TargetOf(string tenant, string name) => $"schedule {name} of tenant {tenant}";
+
     /// <summary>Returns a page of schedules without their plans, and the cursor of the next page.</summary>
     public async Task<(IReadOnlyList<ScheduleInfo> Rows, string? Next)> PageAsync(NameQuery query, CancellationToken cancellationToken)
     {
@@ -95,15 +98,7 @@ internal sealed class ScheduleDesk(IUnitOfWorkFactory units, ScheduleStore store
     /// <exception cref="Refusal">There is no such schedule, or the store refuses the change.</exception>
     private async Task<ScheduleChange> DoAsync(Act act, Func<Statement, Task<ScheduleChange>> change, CancellationToken cancellationToken)
     {
-        var entry = new AuditEntry(
-            act.Viewer,
-            act.Kind,
-            $"schedule {act.Name} of tenant {act.Tenant}",
-            act.RunId,
-            "done",
-            act.Reason,
-            act.Detail
-        );
+        var entry = new AuditEntry(act.Viewer, act.Kind, TargetOf(act.Tenant, act.Name), act.RunId, "done", act.Reason, act.Detail);
         try
         {
             var changed = await change(audit.Line(entry));

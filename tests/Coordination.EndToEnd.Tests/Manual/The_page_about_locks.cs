@@ -1,8 +1,5 @@
-using System.Text.RegularExpressions;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
-using Coordination.Persistence;
-using Coordination.Testing;
 using Coordination.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -53,19 +50,6 @@ public sealed class The_page_about_locks : IAsyncLifetime
 
         ledger.Tokens.Count.ShouldBe(2);
         ledger.Tokens[1].ShouldBeGreaterThan(ledger.Tokens[0]);
-    }
-
-    [Fact]
-    [Trait("req", "LCK-02")]
-    public async Task The_statement_for_a_restored_file_raises_the_tokens()
-    {
-        var page = await File.ReadAllTextAsync(Path.Combine(ManualBlock.Root, "docs/operating/backup.md"), Cancel);
-        var raise = Regex.Match(page, "UPDATE lock_token[^`]+", RegexOptions.None, TimeSpan.FromSeconds(1)).Value;
-
-        await host.Services.GetRequiredService<IUnitOfWorkFactory>().ExecuteAsync(new Statement(raise), Cancel);
-
-        await EndAsync(Plan.Named("transfer").Step("move", "bookkeeper", new Transfer(17, 42, 500)).Locks("ledger/17").Build());
-        ledger.Tokens.ShouldHaveSingleItem().ShouldBeGreaterThan(1_000_000_000_000_000);
     }
 
     [Fact]

@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+
+namespace Coordination.Operations;
+
+internal sealed record SavedStop(Guid Id, string Covers, Guid? RunId, DateTimeOffset? EndsAt);
+
+internal sealed record SavedStep(Guid RunId, string StepId);
+
+/// <summary>A run, with the run that called or submitted it.</summary>
+internal sealed record SavedRun(Guid Id, Guid? StartedBy, string Plan, string Status);
+
+internal sealed record SavedEffect(Guid RunId, string StepId, bool Compensating, string Tool, string Class, string Status, string Key);
+
+internal sealed record SavedBudget(string Id, long? LimitMicroUsd, long? LimitTokens, long SpentMicroUsd, long SpentTokens);
+
+/// <summary>What a database knew before a backup replaced it. It has only what an erasure leaves: ids, names, statuses and amounts.</summary>
+internal sealed record RestoreFile
+{
+    public const string CurrentFormat = "coordination-restore/1";
+    private static readonly JsonSerializerOptions Json = new(MonitorJson.Requests)
+    {
+        WriteIndented = true,
+        NewLine = "\n",
+        AllowTrailingCommas = true,
+        ReadCommentHandling = JsonCommentHandling.Skip,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    public required string Format { get; init; }
+    public required Guid Installation { get; init; }
+
+    /// <summary>Limits the runs, effects and budgets. The other lists are always complete.</summary>
+    public required DateTimeOffset? Since { get; init; }
+    public required IReadOnlyList<SavedStop> Stops { get; init; }
+
+    /// <summary>The schedules that were paused or deleted.</summary>
+    public required IReadOnlyList<Guid> PausedSchedules { get; init; }
+    public required IReadOnlyList<Guid> Cancelled { get; init; }
+
+    /// <summary>The cancelled runs that had ended, with no compensation in progress.</summary>
+    public required IReadOnlyList<Guid> Ended { get; init; }
+    public required IReadOnlyList<SavedStep> Compensated { get; init; }
+    public required ErasureList Erasures { get; init; }
+    public required IReadOnlyList<SavedRun> Runs { get; init; }
+    public required IReadOnlyList<SavedEffect> Effects { get; init; }
+    public required IReadOnlyList<SavedBudget> Budgets { get; init; }
+    public required long SpentMicroUsd { get; init; }
+
+    /// <exception cref="Refusal">The text is not such a file.</exception>
+    public static RestoreFile Parse(string text)
+    {
+        var cause = $"does not have the format {CurrentFormat}";
+        try
+        {
+            if (JsonSerializer.Deserialize<RestoreFile>(text.TrimStart('\uFEFF'), Json) is { Format: CurrentFormat } file)
+            {
+                IEnumerable<object?>[] lists = [file.Stops, file.Compensated, file.Erasures.Records, file.Runs, file.Effects, file.Budgets];
+                if (lists.All(list => list.All(item => item is not null)))
+                    return file;
+            }
+        }
+        catch (JsonException fault)
+        {
+            cause = $"is invalid or incomplete at line {fault.LineNumber + 1} ({fault.Path})";
+        }
+        throw Refusal.BadRequest(
+            "The file is invalid",
+            new BodyProblem("BAD_LIST", "", $"The file {cause}. Use the output of `{PrintedCommand.Of("restore save")}`.")
+        );
+    }
+
+    /// <summary>Identifies a file's content in the audit log.</summary>
+    public static string NameOf(RestoreFile? file) =>
+        file is null
+            ? "no file"
+            : $"file {Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(file, Json)))[..16]}";
+
+    public string ToJson() => JsonSerializer.Serialize(this, Json);
+}

@@ -1,0 +1,148 @@
+using Coordination.Persistence;
+
+namespace Coordination.Operations;
+
+/// <summary>Reads a <see cref="RestoreFile"/> from the old database, and compares it with the restored one.</summary>
+internal sealed class RestoreReads(IUnitOfWorkFactory units)
+{
+    public async Task<RestoreFile> SaveAsync(DateTimeOffset? since, CancellationToken ct)
+    {
+        var start = since ?? DateTimeOffset.UnixEpoch;
+        // A request that no host has handled counts too, unless its run has ended without it.
+        var cancelled = await IdsAsync(
+            $"""
+            SELECT run_id AS id FROM coordination.run_history WHERE type = 'cancel-requested'
+            UNION SELECT id FROM (
+              SELECT run_id AS id FROM coordination.monitor_audit WHERE kind = 'run.cancel' AND outcome = 'done'
+              UNION SELECT group_id FROM coordination.outbox WHERE message_type = 'run.cancel.v1') AS asked
+            WHERE id IS NOT NULL AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = asked.id AND r.ended_at IS NOT NULL)
+            """,
+            ct
+        );
+        return new()
+        {
+            Format = RestoreFile.CurrentFormat,
+            Installation = await InstallationAsync(ct),
+            Since = since,
+            Stops = await StopsAsync(ct),
+            PausedSchedules = await IdsAsync($"SELECT id FROM coordination.schedule WHERE paused OR deleted_at IS NOT NULL", ct),
+            Cancelled = cancelled,
+            Ended = await IdsAsync(
+                $"""
+                SELECT run_id AS id FROM coordination.run
+                WHERE run_id {cancelled:in} AND ended_at IS NOT NULL AND ending NOT LIKE '%"undoUntil":%'
+                """,
+                ct
+            ),
+            Compensated = await CompensatedAsync(ct),
+            Erasures = await ErasureList.ReadAsync(units, ct),
+            Runs = await units.QueryAsync(
+                $"""
+                SELECT r.run_id, COALESCE(r.parent_run_id, c.origin_run_id) AS started_by, r.name, lower(r.status) AS status
+                FROM coordination.run r LEFT JOIN coordination.run_chain c ON c.run_id = r.run_id
+                WHERE r.accepted_at >= {start} ORDER BY r.accepted_at, r.run_id
+                """,
+                row => new SavedRun(row.Id("run_id"), row.IdOrNull("started_by"), row.Text("name"), row.Text("status")),
+                ct
+            ),
+            Effects = await EffectsAsync($"changed_at >= {start}", ct),
+            Budgets = await BudgetsAsync($"period IS NOT NULL OR changed_at >= {start}", ct),
+            SpentMicroUsd = await SpentAsync(ct),
+        };
+    }
+
+    public async Task<LostPeriod> CompareAsync(RestoreFile file, IReadOnlySet<Guid> cancelled, CancellationToken ct)
+    {
+        var acted = file.Effects.Select(effect => effect.RunId).ToHashSet();
+        var ids = acted.Union(file.Runs.SelectMany(run => new[] { run.Id, run.StartedBy ?? run.Id })).ToList();
+        var runs = await units.QueryAsync(
+            $"""
+            SELECT run_id, status FROM coordination.run WHERE run_id {ids:in}
+            UNION ALL SELECT group_id, 'Running' FROM coordination.outbox o WHERE message_type LIKE 'run.submit.%' AND group_id {ids:in}
+              AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = o.group_id)
+            """,
+            row => (Id: row.Id("run_id"), IsRunning: row.Text("status") == "Running"),
+            ct
+        );
+        var (isRunning, names) = (runs.DistinctBy(run => run.Id).ToDictionary(), file.Budgets.Select(budget => budget.Id));
+        var budgets = (await BudgetsAsync($"id {names:in}", ct)).ToDictionary(budget => budget.Id, StringComparer.Ordinal);
+        var known = (await EffectsAsync($"run_id {acted:in}", ct)).Select(effect => (effect.RunId, effect.Key)).ToHashSet();
+        var rules = new RepeatRules(file, isRunning, cancelled, (await CompensatedAsync(ct)).ToHashSet());
+        return new(
+            file.Since,
+            [.. file.Effects.Where(effect => !known.Contains((effect.RunId, effect.Key))).Select(rules.Judge)],
+            [.. file.Runs.Where(run => !isRunning.ContainsKey(run.Id)).Select(rules.Judge)],
+            [
+                .. file
+                    .Budgets.Select(old => new LostBudget(old, budgets.GetValueOrDefault(old.Id)))
+                    .Where(budget =>
+                        budget.Old != budget.Restored && (budget.Restored is not null || BudgetRules.RunOf(budget.Old.Id) is null)
+                    ),
+            ],
+            Money.Usd(Math.Max(0, file.SpentMicroUsd - await SpentAsync(ct)))
+        );
+    }
+
+    public async Task<Guid> InstallationAsync(CancellationToken ct) =>
+        (await SubjectKey.ReadAsync(units, ct)).IdOf(new("", "installation"));
+
+    public Task<IReadOnlyList<SavedStop>> StopsAsync(CancellationToken ct) =>
+        units.QueryAsync(
+            $"""
+            SELECT id, covers, run_id, ends_at FROM coordination.fleet_stop
+            WHERE ended_at IS NULL AND (ends_at IS NULL OR ends_at > {Sql.Now}) ORDER BY set_at
+            """,
+            row => new SavedStop(row.Id("id"), row.Text("covers").Trim('\n'), row.IdOrNull("run_id"), row.TimeOrNull("ends_at")),
+            ct
+        );
+
+    public Task<IReadOnlyList<Guid>> IdsAsync(Sql query, CancellationToken ct) => units.QueryAsync(query, row => row.Id("id"), ct);
+
+    private Task<IReadOnlyList<SavedStep>> CompensatedAsync(CancellationToken ct) =>
+        units.QueryAsync(
+            $"SELECT run_id, step_id FROM coordination.run_history WHERE type = {Sagas.Runs.HistoryEvents.StepCompensated}",
+            row => new SavedStep(row.Id("run_id"), row.Text("step_id")),
+            ct
+        );
+
+    /// <summary>Reads the effects that have or may have happened.</summary>
+    private Task<IReadOnlyList<SavedEffect>> EffectsAsync(Sql condition, CancellationToken ct) =>
+        units.QueryAsync(
+            $"""
+            SELECT run_id, step_id, compensating, tool, class, status, effect_key FROM coordination.effect
+            WHERE {condition} AND class <> 'pure' AND status NOT IN ('failed', 'retryable') ORDER BY created_at, effect_key
+            """,
+            row => new SavedEffect(
+                row.Id("run_id"),
+                row.Text("step_id"),
+                row.Bool("compensating"),
+                row.Text("tool"),
+                row.Text("class"),
+                row.Text("status"),
+                row.Text("effect_key")
+            ),
+            ct
+        );
+
+    private Task<IReadOnlyList<SavedBudget>> BudgetsAsync(Sql condition, CancellationToken ct) =>
+        units.QueryAsync(
+            $"SELECT id, limit_usd, limit_tokens, spent_usd, spent_tokens FROM coordination.budget WHERE {condition} ORDER BY id",
+            row => new SavedBudget(
+                row.Text("id"),
+                row.LongOrNull("limit_usd"),
+                row.LongOrNull("limit_tokens"),
+                row.Long("spent_usd"),
+                row.Long("spent_tokens")
+            ),
+            ct
+        );
+
+    private async Task<long> SpentAsync(CancellationToken ct) =>
+        (
+            await units.QueryAsync(
+                $"SELECT CAST(COALESCE(sum(usd), 0) AS bigint) AS usd FROM coordination.spend_day",
+                row => row.Long("usd"),
+                ct
+            )
+        )[0];
+}

@@ -1,0 +1,30 @@
+namespace Coordination.Operations;
+
+/// <summary>The state of a restore. <c>Lost</c> is null if there is no file from the old database.</summary>
+internal sealed record RestoreReport(
+    Guid? PausedBy,
+    IReadOnlyList<SavedStop> OtherStops,
+    IReadOnlyList<string> PausedSchedules,
+    IReadOnlyList<Guid> Cancelled,
+    IReadOnlyList<string> Waiting,
+    LostPeriod? Lost
+);
+
+/// <summary>What the old database had and the restored one lacks.</summary>
+internal sealed record LostPeriod(
+    DateTimeOffset? Since,
+    IReadOnlyList<LostEffect> Effects,
+    IReadOnlyList<LostRun> Runs,
+    IReadOnlyList<LostBudget> Budgets,
+    decimal SpendUsd
+);
+
+/// <summary>An effect, and whether a worker calls its target again: <c>yes</c>, <c>no</c> or <c>if resubmitted</c>.</summary>
+internal sealed record LostEffect(SavedEffect Effect, string CalledAgain)
+{
+    public bool HappensTwice => CalledAgain == "yes" && Effect.Class is not ("idempotent" or "keyed");
+}
+
+internal sealed record LostRun(SavedRun Run, string Advice);
+
+internal sealed record LostBudget(SavedBudget Old, SavedBudget? Restored);
