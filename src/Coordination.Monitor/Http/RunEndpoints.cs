@@ -30,7 +30,10 @@ internal static class RunEndpoints
         run.MapGet(
             "/timeline",
             async (Guid id, int? at, RunPageReads page, TimeProvider time, CancellationToken stop) =>
-                Answer.Of(RunTimeline.Of((await page.FileAsync(id, stop)).AsOf(at), time.GetUtcNow()))
+            {
+                var file = (await page.FileAsync(id, stop)).AsOf(at);
+                return Answer.Of(RunTimeline.Of(file, time.GetUtcNow()) with { Calls = await page.LaneCallsAsync(file, stop) });
+            }
         );
         run.MapGet(
             "/messages",

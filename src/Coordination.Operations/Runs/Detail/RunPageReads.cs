@@ -315,6 +315,21 @@ internal sealed class RunPageReads(Reads reads, RunListReads list)
     }
 
     /// <summary>Returns a condition that excludes what workers wrote after the file's moment.</summary>
+    public Task<IReadOnlyList<LaneCalls>> LaneCallsAsync(RunFile file, CancellationToken cancellationToken)
+    {
+        var until = Until(file, $"at");
+        return reads.QueryAsync(
+            $"""
+            SELECT step_id, compensating, count(CASE WHEN code IS NOT NULL AND status <> 'succeeded' THEN 1 END) AS failed
+            FROM coordination.coord_v1_journal
+            WHERE run_id = {file.Run.RunId} AND kind IN ('intent', 'outcome'){until} AND {StepActivity.IsNotHistory}
+            GROUP BY step_id, compensating ORDER BY min(seq)
+            """,
+            row => new LaneCalls(row.Text("step_id"), row.Bool("compensating"), row.Long("failed")),
+            cancellationToken
+        );
+    }
+
     private static Sql Until(RunFile file, Sql column) => file.WrittenUntil is { } end ? (Sql)$" AND {column} <= {end}" : Sql.Empty;
 
     private Task<IReadOnlyList<PlanStepRow>> PlanAsync(Guid runId, CancellationToken cancellationToken) =>

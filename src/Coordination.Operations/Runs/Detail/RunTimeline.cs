@@ -1,12 +1,21 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Coordination.Sagas.Runs;
 
 namespace Coordination.Monitor;
 
 /// <summary>A run in time: a lane a step, and one more below for each step that is undone.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Timeline(DateTimeOffset From, DateTimeOffset To, DateTimeOffset Now, bool Ended, IReadOnlyList<TimelineLane> Lanes);
+public sealed record Timeline(DateTimeOffset From, DateTimeOffset To, DateTimeOffset Now, bool Ended, IReadOnlyList<TimelineLane> Lanes)
+{
+    /// <summary>The lanes that have model or tool calls.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<LaneCalls>? Calls { get; init; }
+}
+
+/// <summary>A lane that has model or tool calls, and how many of their tries failed.</summary>
+internal sealed record LaneCalls(string StepId, bool Undo, long Failed);
 
 /// <summary>
 /// A step's lane. Critical: on the longest chain of steps, the one that decided how long the run took. TookMs: of what is over; Since: when what still goes on began.

@@ -9,6 +9,7 @@ namespace Coordination.Operations;
 internal sealed record ComparedCall(string Tool, JsonElement? Arguments)
 {
     public string? ArgumentsHash { get; init; }
+    public bool IsWrite { get; init; }
     public string? Status { get; init; }
     public JsonElement? Result { get; init; }
 
@@ -113,6 +114,7 @@ internal sealed class RunValueReads(Reads reads)
         return new ComparedCall(last.Tool ?? "", CallBodies.Of(records.LastOrDefault(record => record.Args is not null)?.Args))
         {
             ArgumentsHash = last.ArgsHash,
+            IsWrite = records.Any(record => record.Class is not (null or "pure")),
             Status = last.Status ?? "open",
             Result = CallBodies.Of(last.Result),
         };
@@ -138,10 +140,10 @@ internal sealed class RunValueReads(Reads reads)
     private Task<IReadOnlyList<Line>> RecordsAsync(Guid runId, CancellationToken cancellationToken) =>
         reads.QueryAsync(
             $"""
-            SELECT step_id, at, kind, tool, effect_key, args_hash, status, CASE WHEN tool IN ('id', 'random') THEN detail END AS taken,
+            SELECT step_id, at, kind, tool, class, effect_key, args_hash, status, CASE WHEN tool IN ('id', 'random') THEN detail END AS taken,
               CASE WHEN {FitsLimit} THEN args END AS args, CASE WHEN {FitsLimit} THEN result END AS result, {FitsLimit} AS is_whole
             FROM (SELECT *, sum(coalesce(length(args), 0) + coalesce(length(result), 0)) OVER (ORDER BY seq) AS bytes
-              FROM (SELECT seq, step_id, at, kind, tool, effect_key, args_hash, status, detail,
+              FROM (SELECT seq, step_id, at, kind, tool, class, effect_key, args_hash, status, detail,
                   CASE WHEN NOT {StepActivity.IsModelCall} AND effect_key IS NOT NULL THEN args END AS args,
                   CASE WHEN effect_key IS NOT NULL THEN {StepActivity.ResultWithoutHistory} END AS result
                 FROM coordination.effect_journal WHERE run_id = {runId} AND NOT compensating AND {StepActivity.IsNotHistory}
@@ -153,6 +155,7 @@ internal sealed class RunValueReads(Reads reads)
                 row.Time("at"),
                 row.Text("kind"),
                 row.TextOrNull("tool"),
+                row.TextOrNull("class"),
                 row.TextOrNull("effect_key"),
                 row.TextOrNull("args_hash"),
                 row.TextOrNull("status"),
@@ -170,6 +173,7 @@ internal sealed class RunValueReads(Reads reads)
         DateTimeOffset At,
         string Kind,
         string? Tool,
+        string? Class,
         string? Key,
         string? ArgsHash,
         string? Status,

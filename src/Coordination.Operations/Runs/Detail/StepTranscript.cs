@@ -97,6 +97,9 @@ internal sealed record TranscriptTool(string Name)
     /// <summary>How the last try ended; null if the journal has no outcome.</summary>
     public TranscriptOutcome? Outcome { get; set; }
 
+    /// <summary>True for an effect, false for a read; null if the journal has no such call.</summary>
+    public bool? Write { get; set; }
+
     /// <summary>How often the tool was called, with retries.</summary>
     public int Tries { get; set; }
 }

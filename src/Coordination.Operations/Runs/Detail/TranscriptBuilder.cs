@@ -188,6 +188,7 @@ internal sealed class TranscriptBuilder(bool isErased)
             // A read has no intent.
             if (record.Kind == JournalKind.Intent || record is { Kind: JournalKind.Outcome, Class: "pure" })
                 tool.Tries++;
+            tool.Write ??= record.Class is null ? null : record.Class != "pure";
             tool.Outcome = record.Kind == JournalKind.Intent ? null : OutcomeOf(record);
             tool.Result = ResultOf(record) ?? tool.Result;
         }

@@ -9,10 +9,14 @@ namespace Coordination.Monitor;
 /// <param name="A">The value in the first run, shortened to about 500 characters; null if it is absent.</param>
 /// <param name="B">The value in the second run.</param>
 /// <param name="Incidental">It does not make the step differ: a generated id or time, an ignored field, or token counts within 10 %.</param>
-internal sealed record ValueDifference(string Part, string? Path, string? A, string? B, bool Incidental);
+internal sealed record ValueDifference(string Part, string? Path, string? A, string? B, bool Incidental)
+{
+    /// <summary>Whether it is a difference in an effect other than a read.</summary>
+    public bool? Write { get; init; }
+}
 
 /// <summary>Two values that correspond to each other; null is absent.</summary>
-internal sealed record ValuePair(string Part, string Path, JsonElement? A, JsonElement? B);
+internal sealed record ValuePair(string Part, string Path, JsonElement? A, JsonElement? B, bool IsWrite = false);
 
 /// <summary>The differences of one step. IsPartial: something was too large to compare. HasMore: not all differences are listed.</summary>
 internal sealed record StepValueDifferences(IReadOnlyList<ValueDifference> Listed, bool IsPartial, bool HasMore);
@@ -46,26 +50,28 @@ internal static class ValueComparison
         var (listed, hasMore) = (new List<ValueDifference>(), false);
         foreach (var part in pairs.GroupBy(pair => pair.Part, StringComparer.Ordinal))
         {
-            var all = part.SelectMany(pair => json.Compare(pair.Path, pair.A, pair.B));
+            // Writes come first, so that reads cannot push them beyond the limit.
+            var all = part.OrderByDescending(pair => pair.IsWrite)
+                .SelectMany(pair => json.Compare(pair.Path, pair.A, pair.B).Select(found => (Found: found, pair.IsWrite)));
             if (!withValues)
             {
-                if (all.Any(difference => !difference.IsIncidental))
-                    listed.Add(new ValueDifference(part.Key, null, null, null, Incidental: false));
+                foreach (var (_, isWrite) in all.Where(difference => !difference.Found.IsIncidental).Take(1))
+                    listed.Add(new ValueDifference(part.Key, null, null, null, Incidental: false) { Write = isWrite });
                 continue;
             }
-            var (counted, incidental) = (new List<JsonDifference>(), new List<JsonDifference>());
+            var (counted, incidental) = (new List<(JsonDifference, bool)>(), new List<(JsonDifference, bool)>());
             foreach (var difference in all.TakeWhile(_ => counted.Count <= MaxPerPart))
             {
-                if (!difference.IsIncidental)
+                if (!difference.Found.IsIncidental)
                     counted.Add(difference);
                 else if (incidental.Count <= MaxIncidentalPerPart)
                     incidental.Add(difference);
             }
             hasMore |= counted.Count > MaxPerPart || incidental.Count > MaxIncidentalPerPart;
-            foreach (var difference in counted.Take(MaxPerPart).Concat(incidental.Take(MaxIncidentalPerPart)))
+            foreach (var (difference, isWrite) in counted.Take(MaxPerPart).Concat(incidental.Take(MaxIncidentalPerPart)))
             {
                 var (a, b) = JsonComparer.Show(difference.A, difference.B);
-                listed.Add(new ValueDifference(part.Key, difference.Path, a, b, difference.IsIncidental));
+                listed.Add(new ValueDifference(part.Key, difference.Path, a, b, difference.IsIncidental) { Write = isWrite });
             }
         }
         return (listed, hasMore);
@@ -109,7 +115,10 @@ internal static class ValueComparison
             {
                 var path = pairs.Count == 1 ? name : $"{name} #{index + 1}";
                 foreach (var pair in Fields(part, path, left, right))
-                    yield return pair;
+                    yield return pair with
+                    {
+                        IsWrite = left?.IsWrite is true || right?.IsWrite is true,
+                    };
             }
 
             ComparedCall? Take(Predicate<ComparedCall> fits)

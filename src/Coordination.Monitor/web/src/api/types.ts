@@ -654,6 +654,12 @@ export interface JournalRow {
   traceId: string | null
 }
 
+export interface LaneCalls {
+  stepId: string
+  undo: boolean
+  failed: number
+}
+
 export interface LeftDefinition {
   definition: string
   steps: number
@@ -1776,6 +1782,7 @@ export interface Timeline {
   now: Time
   ended: boolean
   lanes: TimelineLane[]
+  calls: LaneCalls[] | null
 }
 
 /** A stretch of time. Kind `queue`: sent, and no worker had begun. To: null while it lasts. Attempt: of an undo, the how-manieth undo. Seq: the entry that began it. */
@@ -1889,6 +1896,7 @@ export interface TranscriptTool {
   arguments: unknown
   result: unknown
   outcome: TranscriptOutcome | null
+  write: boolean | null
   tries: number
 }
 
@@ -1936,6 +1944,7 @@ export interface ValueDifference {
   a: string | null
   b: string | null
   incidental: boolean
+  write: boolean | null
 }
 
 /** An objection. */

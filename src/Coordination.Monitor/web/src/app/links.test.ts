@@ -240,6 +240,7 @@ describe('a run that waits for a ballot', () => {
       to: time,
       now: time,
       ended: true,
+      calls: null,
       lanes: [{ stepId: 'vote', agentType: 'coder', undo: false, status: 'pending', bars: [], critical: false, tookMs: 0, since: null }],
     } as Timeline
     expect(linksOf(onRun(createElement(TimelineTab), 'timeline', timeline))).toEqual([

@@ -39,7 +39,7 @@ const Option = ({ option, chosen }: { option: OptionView; chosen: boolean }) => 
     ) : option.arguments === null || option.arguments === undefined ? (
       <p className="muted">This option has no arguments.</p>
     ) : (
-      <Json value={option.arguments} label={`Arguments of ${revealedText(option.name)}`} max={1_200} />
+      <Json value={option.arguments} label={`Arguments of ${revealedText(option.name)}`} />
     )}
   </div>
 )
@@ -120,7 +120,7 @@ const Body = ({ detail }: { detail: BallotDetail }) => {
             detail.subject !== undefined && (
               <details>
                 <summary>Subject of the ballot</summary>
-                <Json value={detail.subject} label="The subject" max={2_000} />
+                <Json value={detail.subject} label="The subject" />
               </details>
             )
           )}

@@ -45,14 +45,14 @@ export const Stakes = ({ detail }: { detail: BallotDetail }) => {
               Reading them requires the payload-reader role.
             </p>
           ) : (
-            <Json value={option.arguments} label={`Arguments of ${revealedText(option.name)}`} max={1_200} />
+            <Json value={option.arguments} label={`Arguments of ${revealedText(option.name)}`} />
           )}
         </div>
       ))}
       {subject !== null && (
         <div className={css.payload}>
           <span className="muted">Subject</span>
-          <Json value={subject} label="Subject" max={1_200} />
+          <Json value={subject} label="Subject" />
         </div>
       )}
       <Objections detail={detail} />

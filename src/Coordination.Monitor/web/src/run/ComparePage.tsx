@@ -14,6 +14,7 @@ import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
 import own from './compare.module.css'
+import { inputsDiffer, mainDifference, rankedSteps } from './ranking'
 import css from './run.module.css'
 import { StepDifferences, StepVerdict } from './StepDifferences'
 import { comparedField, comparedValue } from './words'
@@ -38,6 +39,30 @@ const Side = ({ run, letter }: { run: RunSummary; letter: string }) => (
   </Panel>
 )
 
+/** With different inputs, the first difference says little, so the step with another status or other writes comes before it. */
+const DifferentInputs = ({ comparison }: { comparison: RunComparison }) => {
+  const main = mainDifference(comparison.steps)
+  return (
+    <Panel testId="different-inputs">
+      <p>
+        <strong>The runs have different inputs</strong>, so their texts are expected to differ.{' '}
+        {main ? (
+          <>
+            Look first at the status and writes of{' '}
+            <strong>
+              <Untrusted text={main.stepId} />
+            </strong>
+            .
+          </>
+        ) : (
+          'No difference in status or writes was found.'
+        )}
+      </p>
+      {main && main.stepId !== comparison.first?.stepId && <StepDifferences step={main} />}
+    </Panel>
+  )
+}
+
 export const ComparePage = (_: { params: Record<string, string | undefined> }) => {
   const [params, set] = useParams()
   const a = params.get('a') ?? ''
@@ -47,6 +72,7 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
   const mayRead = hasRole(me.data, 'payload-reader')
   const path = mayRead ? `/runs/compare/values${queryString({ a, b, ignore })}` : `/runs/compare${queryString({ a, b })}`
   const query = useApi<RunComparison>(still, path, { enabled: a !== '' && b !== '' && !me.isPending })
+  const main = query.data && inputsDiffer(query.data) ? mainDifference(query.data.steps) : undefined
   return (
     <Page
       title="Compare two runs"
@@ -106,6 +132,7 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                   ? 'The audit log records that you read the payloads of both runs.'
                   : 'The fields and values of payloads require the payload-reader role.'}
               </p>
+              {inputsDiffer(data) && <DifferentInputs comparison={data} />}
               {data.first ? (
                 <Panel tone="warn" testId="first-difference">
                   <div className="row">
@@ -142,15 +169,15 @@ export const ComparePage = (_: { params: Record<string, string | undefined> }) =
                 note={`${data.steps.filter(step => step.same).length} of ${data.steps.length} are the same`}
               >
                 <div className="stack">
-                  {data.steps.map(step => (
+                  {rankedSteps(data.steps).map(step => (
                     <div key={step.stepId} className={own.step} data-testid="compared-step">
                       <h3>
                         <Untrusted text={step.stepId} line /> <StepVerdict step={step} />
                       </h3>
-                      {step.stepId !== data.first?.stepId ? (
+                      {step.stepId !== data.first?.stepId && step !== main ? (
                         <StepDifferences step={step} />
                       ) : (
-                        <p className="muted">See the first difference above.</p>
+                        <p className="muted">See above.</p>
                       )}
                     </div>
                   ))}

@@ -1,9 +1,12 @@
+import { useMemo } from 'react'
 import { Link } from 'wouter'
 import { hasRole, still, useMe, usePages } from '../api/queries'
 import type { JournalPage, StepTranscript, TranscriptPage } from '../api/types'
 import { Button } from '../ui/Button'
 import { Chip, Glyph, Tag } from '../ui/Chip'
+import control from '../ui/control.module.css'
 import { compact, duration, plural, spendText } from '../ui/format'
+import type { Seen } from '../ui/JsonTree'
 import { AgentLink } from '../ui/Linked'
 import { stepMark } from '../ui/marks'
 import { revealedText } from '../ui/revealed'
@@ -13,10 +16,11 @@ import { Empty, More, View } from '../ui/View'
 import { Called } from './Called'
 import { callCost, callsOf, spentIn } from './calls'
 import { asOf, transcriptHref, useRun } from './context'
-import { Bodies, Entries } from './Transcript'
+import { repeatsIn, type Section } from './repeats'
+import { Answers, Bodies, Entries, SeenTexts } from './Transcript'
 import css from './transcript.module.css'
 
-const Step = ({ step }: { step: StepTranscript }) => {
+const Step = ({ step, answersOnly, seen }: { step: StepTranscript; answersOnly: boolean; seen: (section: Section) => Seen }) => {
   const { id, at } = useRun()
   const spent = spentIn(step.entries)
   return (
@@ -40,15 +44,21 @@ const Step = ({ step }: { step: StepTranscript }) => {
           </span>
         )}
       </header>
-      <Bodies payloads={step.payloads} kinds={['input']} />
-      <Entries entries={step.entries} />
+      {answersOnly ? (
+        <Answers entries={step.entries} payloads={step.payloads} />
+      ) : (
+        <SeenTexts value={seen('messages')}>
+          <Bodies payloads={step.payloads} kinds={['input']} seen={seen('input')} />
+          <Entries entries={step.entries} />
+        </SeenTexts>
+      )}
       {step.notice !== null && (
         <p className="muted">
           <Untrusted text={step.notice} />
         </p>
       )}
       <Called step={step.stepId} view="/conversation" />
-      <Bodies payloads={step.payloads} kinds={['answer', 'output', 'undo-input']} />
+      {!answersOnly && <Bodies payloads={step.payloads} kinds={['answer', 'output', 'undo-input']} seen={seen('output')} />}
       {step.reason !== null && (
         <p className={css.failure}>
           <Untrusted text={step.detail === null ? step.reason : `${step.reason}: ${step.detail}`} />
@@ -62,6 +72,8 @@ const Transcripts = ({ step }: { step: string }) => {
   const { id, at, detail } = useRun()
   // Each read is audited, so it does not follow live updates.
   const query = usePages<TranscriptPage>(still, asOf(`/runs/${id}/transcript${step ? `?step=${encodeURIComponent(step)}` : ''}`, at))
+  const [only, setOnly] = useParam('only')
+  const seen = useMemo(() => repeatsIn(query.data?.pages.flatMap(page => page.rows) ?? []), [query.data])
   return (
     <View query={{ ...query, data: query.isPlaceholderData ? undefined : query.data }} what="the transcript">
       {data => {
@@ -70,6 +82,16 @@ const Transcripts = ({ step }: { step: string }) => {
         return (
           <div className="stack" data-testid="conversation">
             <p className="muted row">
+              <label className="row">
+                <input
+                  type="checkbox"
+                  className={control.check}
+                  checked={only === 'answers'}
+                  onChange={input => setOnly(input.target.checked ? 'answers' : null)}
+                />
+                Answers only
+              </label>
+              <span className="grow" />
               The audit log records that you read this.
               {at === null && (detail.run.endedAt === null || isBehind) && (
                 <Button small icon="retry" onClick={() => void query.refetch()}>
@@ -77,8 +99,8 @@ const Transcripts = ({ step }: { step: string }) => {
                 </Button>
               )}
             </p>
-            {steps.map(one => (
-              <Step key={one.stepId} step={one} />
+            {steps.map((one, index) => (
+              <Step key={one.stepId} step={one} answersOnly={only === 'answers'} seen={section => seen(index, section)} />
             ))}
             <More query={query} shown={steps.length} />
           </div>

@@ -1,6 +1,7 @@
 import { Link } from 'wouter'
 import { queryString } from '../api/client'
 import { useMe } from '../api/queries'
+import { withShortIds } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Untrusted } from '../ui/Untrusted'
 import { useRun } from './context'
@@ -16,7 +17,7 @@ export const HeldBy = ({ budget }: { budget: string }) => {
       <span>
         <strong>Held by a budget: </strong>
         {run.waitKind === 'budget' && run.waitsFor?.includes(budget) ? (
-          <Untrusted text={`the run waits for ${run.waitsFor}.`} />
+          <Untrusted text={`the run waits for ${withShortIds(run.waitsFor)}.`} />
         ) : (
           <Untrusted text={`${budget} cannot pay for a call of this run or a child run.`} />
         )}{' '}

@@ -77,7 +77,7 @@ export const PayloadsTab = () => {
                   className={css.body}
                   value={row.body}
                   label={`${payloadWords[row.kind] ?? words(row.kind)} of ${revealedText(row.stepId)}`}
-                  max={2_000}
+                  folds
                 />
               </Section>
             ))}

@@ -1,7 +1,7 @@
 import { apiUrl } from '../api/client'
 import { hasRole, useMe } from '../api/queries'
-import { buttonClass } from '../ui/Button'
 import { Icon } from '../ui/Icon'
+import { menuItem } from '../ui/Menu'
 
 /** Downloads the file from which a unit test replays the run's steps. Only payload readers see it. */
 export function ReplayExport({ id }: { id: string }) {
@@ -9,7 +9,7 @@ export function ReplayExport({ id }: { id: string }) {
   if (!hasRole(me, 'payload-reader')) return null
   return (
     <a
-      className={buttonClass()}
+      className={menuItem}
       href={apiUrl(`/runs/${id}/recording`)}
       download={`replay-${id}.json`}
       title="Download the file for TestAgentContext.FromExport. The audit log records it."

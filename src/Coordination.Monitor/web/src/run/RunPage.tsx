@@ -7,7 +7,7 @@ import type { RunDetail } from '../api/types'
 import { ActionButton } from '../operations/ActionButton'
 import { Boundary } from '../app/Boundary'
 import { decidedBy } from '../ballots/words'
-import { Button, buttonClass } from '../ui/Button'
+import { Button } from '../ui/Button'
 import { runChoices } from '../stops/choices'
 import { StopButton } from '../stops/StopButton'
 import { Chip, Tag } from '../ui/Chip'
@@ -15,10 +15,11 @@ import control from '../ui/control.module.css'
 import { chunk } from '../ui/chunk'
 import { Id } from '../ui/Copy'
 import { Erased } from '../ui/Erased'
-import { compact, count } from '../ui/format'
+import { compact, count, withShortIds } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Linked } from '../ui/Linked'
 import { isSuspension, isTimed, runMark, suspensionMarks } from '../ui/marks'
+import { Menu, menuItem } from '../ui/Menu'
 import { Facts, Page } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { costFacts } from '../ui/runCost'
@@ -28,6 +29,7 @@ import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Loading, View } from '../ui/View'
 import { AuditTab } from './AuditTab'
+import { FailedCalls } from './CallLanes'
 import { Cancelled } from './Cancelled'
 import { CausesTab } from './CausesTab'
 import { asOf, RunValue, useRun } from './context'
@@ -36,7 +38,7 @@ import { EffectsTab } from './EffectsTab'
 import { HeldBy } from './HeldBy'
 import { LiveTextTab } from './LiveTextTab'
 import { LockWaits } from './LockWaits'
-import { Marks } from './Marks'
+import { CompareWithGood, Marks } from './Marks'
 import { MessagesTab } from './MessagesTab'
 import { Left, Took } from './Moment'
 import { PayloadsTab } from './PayloadsTab'
@@ -102,22 +104,19 @@ const Tabs = ({ view }: { view: RunView }) => {
   const current = tabs.find(tab => tab.views.includes(view))
   const views = current?.views.filter(one => one.key !== 'votes' || one === view || detail.ballots.length > 0) ?? []
   return (
-    <>
-      <div className={css.bar}>
-        <nav className={control.tabs} aria-label="Tabs of the run">
-          {tabs.map(tab => (
-            <Link
-              key={tab.name}
-              href={href(tab.views[0])}
-              aria-current={tab === current ? 'page' : undefined}
-              data-testid={`tab-${tab.name.toLowerCase()}`}
-            >
-              {tab.name}
-            </Link>
-          ))}
-        </nav>
-        <Slider last={detail.lastSeq} />
-      </div>
+    <div className={css.bar}>
+      <nav className={control.tabs} aria-label="Tabs of the run">
+        {tabs.map(tab => (
+          <Link
+            key={tab.name}
+            href={href(tab.views[0])}
+            aria-current={tab === current ? 'page' : undefined}
+            data-testid={`tab-${tab.name.toLowerCase()}`}
+          >
+            {tab.name}
+          </Link>
+        ))}
+      </nav>
       {views.length > 1 && (
         <nav className={css.views} aria-label={`Views of ${current?.name}`}>
           {views.map(one => (
@@ -127,7 +126,8 @@ const Tabs = ({ view }: { view: RunView }) => {
           ))}
         </nav>
       )}
-    </>
+      <Slider last={detail.lastSeq} />
+    </div>
   )
 }
 
@@ -141,7 +141,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
     <>
       {detail.erasedAt && <Erased what="run" at={detail.erasedAt} />}
       <p className={css.story}>
-        <Untrusted text={detail.story} />
+        <Untrusted text={run.waitKind === 'budget' ? withShortIds(detail.story) : detail.story} />
       </p>
       {down ? (
         <p className={css.why}>
@@ -190,16 +190,20 @@ const Head = ({ detail }: { detail: RunDetail }) => {
       <Reruns />
       <RemainingEffects />
       <Marks />
-      <Button
-        small
-        look="quiet"
-        icon={expanded ? 'up' : 'down'}
-        className={css.factsToggle}
-        aria-expanded={expanded}
-        onClick={() => setExpanded(!expanded)}
-      >
-        Details
-      </Button>
+      <div className={`row ${css.hints}`}>
+        <FailedCalls />
+        <CompareWithGood />
+        <Button
+          small
+          look="quiet"
+          icon={expanded ? 'up' : 'down'}
+          className={css.factsToggle}
+          aria-expanded={expanded}
+          onClick={() => setExpanded(!expanded)}
+        >
+          Details
+        </Button>
+      </div>
       <div className={css.facts} data-expanded={expanded || undefined}>
         <Facts
           items={[
@@ -210,6 +214,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
               </strong>,
             ],
             run.waitsFor !== null &&
+              !(run.waitKind === 'budget' && detail.heldBy?.length) &&
               run.endedAt === null && [
                 'Waiting for',
                 <>
@@ -320,20 +325,23 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
       actions={
         detail && (
           <>
-            <a
-              className={buttonClass()}
-              href={apiUrl(`/runs/${id}/export`)}
-              download={`run-${id}.json`}
-              title="Download all data of the run as JSON"
-              data-testid="export"
-            >
-              <Icon name="download" />
-              Export
-            </a>
-            {!erasedAt && <ReplayExport id={id} />}
-            <StopButton choices={runChoices(id)} why={detail.run.endedAt === null ? null : 'The run has ended.'} />
+            <Menu label="Export" icon="download">
+              <a
+                className={menuItem}
+                href={apiUrl(`/runs/${id}/export`)}
+                download={`run-${id}.json`}
+                title="Download all data of the run as JSON"
+                data-testid="export"
+              >
+                <Icon name="download" />
+                Export as JSON
+              </a>
+              {!erasedAt && <ReplayExport id={id} />}
+            </Menu>
+            {detail.run.endedAt === null && <StopButton choices={runChoices(id)} />}
             {detail.actions
               .filter(offer => ofRun.has(offer.kind) || offer.kind === 'dead-letter.retry')
+              .filter(offer => offer.enabled || offer.kind !== 'run.cancel' || detail.run.endedAt === null)
               .map(offer => (
                 <ActionButton
                   key={offer.kind}

@@ -23,7 +23,7 @@ export const Slider = ({ last }: { last: number }) => {
     setAt(Math.max(1, Math.min(last, seq)))
   }
   return (
-    <div className={css.slider} role="group" aria-label="History" data-testid="slider">
+    <div className={css.slider} role="group" aria-label="History" data-testid="slider" data-unused={at === null || undefined}>
       <Button
         small
         look="quiet"

@@ -1,4 +1,6 @@
+import { useState } from 'react'
 import type { StepDifference } from '../api/types'
+import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
 import { AgentLink } from '../ui/Linked'
 import { Table } from '../ui/Table'
@@ -26,17 +28,23 @@ const Value = ({ text, withheld }: { text: string | null; withheld: boolean }) =
   <Untrusted text={text} mono none={withheld ? 'not shown' : 'absent'} max={510} />
 )
 
-/** What differs in one step, one row for each field. */
+const maxCallRows = 4
+
+/** What differs in one step, one row for each field. Its status and writes come first, and many reads are folded. */
 export const StepDifferences = ({ step }: { step: StepDifference }) => {
-  const rows = [
+  const [expanded, setExpanded] = useState(false)
+  const all = [
     ...(step.values ?? []).map(value => ({
       incidental: value.incidental,
+      rank: value.write && !value.incidental ? 1 : 2,
+      folds: value.part === 'toolCalls' || (value.part === 'effects' && !value.write),
       name: (
         <>
           <span className="muted">
             <Untrusted text={partNames.get(value.part) ?? value.part} />
           </span>{' '}
           {value.part === 'usage' ? <Untrusted text={comparedField(value.path ?? '')} /> : <Untrusted text={value.path} mono />}{' '}
+          {value.write && <Tag tone="warn">write</Tag>}
           {value.incidental && <Tag title="A generated id or time, an ignored field, or a token count within 10 %">incidental</Tag>}
         </>
       ),
@@ -45,11 +53,15 @@ export const StepDifferences = ({ step }: { step: StepDifference }) => {
     })),
     ...step.fields.map(({ field, a, b }) => ({
       incidental: false,
+      rank: ['status', 'reason', 'detail'].includes(field) ? 0 : 2,
+      folds: false,
       name: <>{comparedField(field)}</>,
       a: <Field field={field} value={a} />,
       b: <Field field={field} value={b} />,
     })),
   ].map((row, index) => ({ ...row, index }))
+  const callRows = all.filter(row => row.folds).length
+  const rows = all.filter(row => !row.folds || expanded || callRows <= maxCallRows).toSorted((a, b) => a.rank - b.rank)
   return (
     <div className={css.differences}>
       {rows.length > 0 && (
@@ -64,6 +76,11 @@ export const StepDifferences = ({ step }: { step: StepDifference }) => {
             { key: 'b', head: 'B', cell: row => row.b },
           ]}
         />
+      )}
+      {callRows > maxCallRows && (
+        <Button small look="quiet" icon={expanded ? 'up' : 'down'} aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
+          {callRows} differences in reads and requests
+        </Button>
       )}
       {step.more && <p className="muted">The step has more differences than are listed.</p>}
       {step.partial && <p className="muted">Some of its values or calls are missing or too large, and were not compared by field.</p>}

@@ -5,13 +5,13 @@ import type { StepCalls, StepTranscript, TimelineBar, TimelineLane, TranscriptEn
 import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
 import { compact, duration, spendText } from '../ui/format'
-import { Icon, type IconName } from '../ui/Icon'
+import { Icon } from '../ui/Icon'
 import { Facts } from '../ui/Page'
 import { revealedText } from '../ui/revealed'
 import { When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { View } from '../ui/View'
-import { callCost, callsOf, callState, spentOn, type StepCall } from './calls'
+import { callCost, callKinds, callsOf, callState, spentOn, type StepCall } from './calls'
 import { asOf, transcriptHref, useRun } from './context'
 import { Took, Worked } from './Moment'
 import css from './step.module.css'
@@ -19,20 +19,12 @@ import { timeIn, worked } from './timelineLayout'
 import { Bodies, Body, Exchange } from './Transcript'
 import { barDetail, barOutcome, barPhase } from './words'
 
-const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string]> = {
-  model: ['agents', 'Model'],
-  read: ['search', 'Read'],
-  effect: ['bolt', 'Effect'],
-  value: ['copy', 'Recorded value'],
-  word: ['person', 'Manual resolution'],
-}
-
 /** A tool that a model called has no entry of its own: it stands in the model's answer. */
 const Contents = ({ entry: { call, tool } }: { entry: TranscriptEntry }) => (
   <>
     {call && <Exchange call={call} />}
-    {tool && tool.arguments !== null && <Body title="Input" value={tool.arguments} max={600} />}
-    {tool && tool.result !== null && <Body title="Output" value={tool.result} max={600} />}
+    {tool && tool.arguments !== null && <Body title="Input" value={tool.arguments} />}
+    {tool && tool.result !== null && <Body title="Output" value={tool.result} />}
   </>
 )
 

@@ -2,9 +2,9 @@ import { useMemo, useState } from 'react'
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
 import type { Timeline, TimelineBar, TimelineLane } from '../api/types'
-import { Glyph } from '../ui/Chip'
+import { Glyph, Tag } from '../ui/Chip'
 import control from '../ui/control.module.css'
-import { duration } from '../ui/format'
+import { duration, plural } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { AgentLink } from '../ui/Linked'
 import { stepMark, suspensionMark, words } from '../ui/marks'
@@ -18,6 +18,7 @@ import { Untrusted } from '../ui/Untrusted'
 import { useParams } from '../ui/urlState'
 import { Empty, View } from '../ui/View'
 import { Called, MoreCalled } from './Called'
+import { CallLanes, CallsAsText, CallsToggle } from './CallLanes'
 import { StepChildren } from './ChildLanes'
 import { asOf, transcriptHref, useRun } from './context'
 import { Took } from './Moment'
@@ -25,7 +26,7 @@ import { NotExecuted } from './Reruns'
 import css from './run.module.css'
 import side from './step.module.css'
 import { StepPanel } from './StepPanel'
-import { lanesOf, placeTimeline, type LaneFilter, type Placed, type PlacedBar } from './timelineLayout'
+import { lanesOf, placeTimeline, worked, type LaneFilter, type Placed, type PlacedBar } from './timelineLayout'
 import { barDetail, barOutcome, barPhase } from './words'
 
 const filters: readonly (readonly [LaneFilter, string])[] = [
@@ -85,7 +86,7 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
       </div>
       <span>Duration</span>
     </div>
-    {placed.lanes.map(({ lane, bars, tries, ms }) => {
+    {placed.lanes.map(({ lane, bars, tries, ms, elapsedMs, calls }) => {
       const last = lane.bars.at(-1)
       const mark = last?.kind === 'suspended' && last.to === null ? suspensionMark(last.reason) : stepMark(lane.status)
       return (
@@ -109,6 +110,12 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
             {lane.agentType !== lane.stepId && (
               <span className="truncate">
                 <AgentLink type={lane.agentType} />
+              </span>
+            )}
+            {calls && (
+              <span className={css.laneCalls}>
+                {calls.failed > 0 && <Tag tone="bad">{plural(calls.failed, 'failed call')}</Tag>}
+                <CallsToggle lane={lane} />
               </span>
             )}
           </div>
@@ -158,9 +165,12 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
           </div>
           <div className={css.laneEnd}>
             {tries > 1 && <span title={lane.undo ? `compensated at attempt ${tries}` : `${tries} attempts`}>↻ {tries}</span>}
-            <span>{bars.length > 0 ? duration(ms) : mark.word}</span>
+            <span title={lane.bars.some(worked) ? `Run time without waits: ${duration(ms)}` : undefined}>
+              {bars.length > 0 ? duration(elapsedMs) : mark.word}
+            </span>
             <TranscriptLink step={lane.stepId} />
           </div>
+          {calls && <CallLanes lane={lane} placed={placed} />}
           {!lane.undo && <StepChildren step={lane.stepId} placed={placed} />}
         </div>
       )
@@ -168,30 +178,39 @@ const Bars = ({ placed, event, pick }: { placed: Placed; event: string; pick: (s
     <MoreCalled />
   </div>
 )
-const Legend = () => (
-  <div className={css.legend} aria-hidden="true">
-    {(
-      [
-        ['queue', 'done', 'queued'],
-        ['work', 'done', 'work'],
-        ['work', 'open', 'in progress'],
-        ['work', 'retried', 'failed, retried'],
-        ['work', 'failed', 'failed'],
-        ['suspended', 'done', 'suspended'],
-        ['retry-wait', 'done', 'retry backoff'],
-        ['question', 'done', 'awaiting input'],
-        ['ballot', 'done', 'voting'],
-        ['undo', 'done', 'compensation'],
-      ] as const
-    ).map(([kind, outcome, text]) => (
-      <span key={text}>
-        <i className={css.mark} data-kind={kind} data-outcome={outcome} />
-        {text}
+
+const legend = [
+  ['queue', 'done', 'queued'],
+  ['work', 'done', 'work'],
+  ['work', 'open', 'in progress'],
+  ['work', 'retried', 'failed, retried'],
+  ['work', 'failed', 'failed'],
+  ['suspended', 'done', 'suspended'],
+  ['retry-wait', 'done', 'retry backoff'],
+  ['question', 'done', 'awaiting input'],
+  ['ballot', 'done', 'voting'],
+  ['undo', 'done', 'compensation'],
+  ['work', 'stopped', 'stopped'],
+] as const
+
+/** Explains only the bars that are drawn. */
+const Legend = ({ lanes }: { lanes: readonly TimelineLane[] }) => (
+  <div className={css.legend} aria-hidden="true" data-testid="legend">
+    {legend
+      .filter(([kind, outcome]) =>
+        lanes.some(lane => lane.bars.some(bar => bar.kind === kind && (kind !== 'work' || bar.outcome === outcome))),
+      )
+      .map(([kind, outcome, text]) => (
+        <span key={text}>
+          <i className={css.mark} data-kind={kind} data-outcome={outcome} />
+          {text}
+        </span>
+      ))}
+    {lanes.some(lane => lane.critical) && (
+      <span>
+        <b style={{ boxShadow: 'inset 0 -2px 0 var(--accent)', fontWeight: 550 }}>step</b>on the critical path
       </span>
-    ))}
-    <span>
-      <b style={{ boxShadow: 'inset 0 -2px 0 var(--accent)', fontWeight: 550 }}>step</b>on the critical path
-    </span>
+    )}
   </div>
 )
 
@@ -239,7 +258,7 @@ export const TimelineTab = () => {
         const attempts = Math.max(1, ...timeline.lanes.flatMap(lane => (lane.undo ? [] : lane.bars.map(bar => bar.attempt ?? 1))))
         return (
           <>
-            <div className={css.tools}>
+            <div className={css.tools} data-unused={(filter === 'all' && text === '' && attempt === null && !textTwin) || undefined}>
               <span className={control.segments} role="group" aria-label="Steps shown">
                 {filters.map(([key, name]) => (
                   <button key={key} type="button" aria-pressed={filter === key} onClick={() => set({ show: key === 'all' ? null : key })}>
@@ -338,10 +357,11 @@ export const TimelineTab = () => {
                     ) : (
                       <Bars placed={placeTimeline(timeline, lanes, fold)} event={event} pick={pick} />
                     )}
-                    <Legend />
+                    <Legend lanes={lanes} />
                   </>
                 )}
                 {textTwin && <MoreCalled />}
+                {textTwin && <CallsAsText placed={placeTimeline(timeline, lanes, fold)} />}
               </div>
               <Picked timeline={timeline} event={event} pick={pick} />
             </div>

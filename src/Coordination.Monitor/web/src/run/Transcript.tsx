@@ -1,13 +1,20 @@
+import { createContext, use, useState } from 'react'
 import type { Payload, TranscriptCall, TranscriptEntry, TranscriptMessage, TranscriptOutcome, TranscriptTool } from '../api/types'
+import { Button } from '../ui/Button'
 import { Tag } from '../ui/Chip'
-import { bytes, compact, duration, pretty } from '../ui/format'
+import { bytes, compact, count, duration } from '../ui/format'
 import { Icon } from '../ui/Icon'
 import { Json } from '../ui/Json'
+import type { Seen } from '../ui/JsonTree'
+import { Markdown } from '../ui/Markdown'
 import { effectMark, words } from '../ui/marks'
 import { revealedText } from '../ui/revealed'
 import { Untrusted } from '../ui/Untrusted'
 import { callCost } from './calls'
 import css from './transcript.module.css'
+
+/** Tells the messages of a step which texts the transcript has already shown. */
+export const SeenTexts = createContext<Seen | undefined>(undefined)
 
 const Note = ({ text }: { text: string | null }) =>
   text !== null && (
@@ -44,7 +51,11 @@ const Value = ({ label, value }: { label: string; value: unknown }) => {
     value !== null && (
       <div>
         <span className={css.label}>{label}</span>
-        <Untrusted text={typeof value !== 'string' && line.length <= 160 ? line : pretty(value)} mono max={600} none="empty" />
+        {typeof value !== 'string' && line.length > 160 ? (
+          <Json value={value} label={label} folds />
+        ) : (
+          <Untrusted text={typeof value === 'string' ? value : line} mono max={600} none="empty" />
+        )}
       </div>
     )
   )
@@ -52,12 +63,19 @@ const Value = ({ label, value }: { label: string; value: unknown }) => {
 
 /** A tool call with its result. */
 const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
-  <div className={css.card} data-testid="tool-card" data-failed={tool.outcome?.code ? true : undefined}>
+  <div
+    className={css.card}
+    data-testid="tool-card"
+    data-write={tool.write || undefined}
+    data-failed={tool.outcome?.code ? true : undefined}
+  >
     <div className="row">
-      <Icon name="bolt" />
+      <Icon name={tool.write ? 'bolt' : tool.write === false ? 'search' : 'gear'} />
       <strong className="truncate">
         <Untrusted text={tool.name} line />
       </strong>
+      {tool.write && <Tag tone="warn">write</Tag>}
+      {tool.write === false && <span className="muted">read</span>}
       {(tool.outcome !== null || tool.result === null) && <Status outcome={tool.outcome} />}
       {tool.tries > 1 && <span className="muted">{tool.tries} tries</span>}
       <span className="grow" />
@@ -70,14 +88,38 @@ const ToolCard = ({ tool }: { tool: TranscriptTool }) => (
   </div>
 )
 
+/** An answer is never folded, even if it repeats an earlier text. */
+const MessageText = ({ text, isAnswer }: { text: string; isAnswer: boolean }) => {
+  const [open, setOpen] = useState(false)
+  const seen = use(SeenTexts)
+  const known = isAnswer ? null : seen?.(text)
+  return (
+    <>
+      {known && (
+        <div>
+          <Button
+            small
+            look="quiet"
+            className={css.repeated}
+            icon={open ? 'down' : 'chevron'}
+            aria-expanded={open}
+            onClick={() => setOpen(!open)}
+          >
+            {count(known.length)} characters as in {revealedText(known.where)}
+          </Button>
+        </div>
+      )}
+      <Markdown text={known && !open ? text.slice(known.length) : text} max={open ? Infinity : isAnswer ? 4_000 : 1_200} />
+    </>
+  )
+}
+
 const Said = ({ who, kind, text }: { who: string; kind: string; text: string | null }) => (
   <div className={css.message} data-kind={kind}>
     <span className={css.label}>
       <Untrusted text={who} line />
     </span>
-    <div>
-      <Untrusted text={text} max={kind === 'answer' ? 4_000 : 1_200} none="empty" />
-    </div>
+    <div>{text ? <MessageText text={text} isAnswer={kind === 'answer'} /> : <span className="muted">empty</span>}</div>
   </div>
 )
 
@@ -157,10 +199,22 @@ export const Entries = ({ entries }: { entries: readonly TranscriptEntry[] }) =>
   )
 }
 
-export const Body = ({ title, value, max = 1_200 }: { title: string; value: unknown; max?: number }) => (
+/** What the models of a step have answered, or the step's output if they wrote no text. */
+export const Answers = ({ entries, payloads }: { entries: readonly TranscriptEntry[]; payloads: readonly Payload[] }) => {
+  const messages = entries
+    .flatMap(entry => entry.call?.answer ?? [])
+    .map(({ role, parts }) => ({ role, parts: parts.filter(part => part.kind === 'text' && part.text) }))
+  return messages.some(({ parts }) => parts.length > 0) ? (
+    <Messages messages={messages} kind="answer" />
+  ) : (
+    <Bodies payloads={payloads} kinds={['output']} />
+  )
+}
+
+export const Body = ({ title, value, seen }: { title: string; value: unknown; seen?: Seen }) => (
   <div className={css.body}>
     <h3>{title}</h3>
-    <Json value={value} label={title} max={max} />
+    <Json value={value} label={title} folds seen={seen} />
   </div>
 )
 
@@ -171,7 +225,7 @@ const payloadTitles: Record<string, string> = {
   output: 'Output',
 }
 
-export const Bodies = ({ payloads, kinds }: { payloads: readonly Payload[]; kinds: readonly string[] }) =>
+export const Bodies = ({ payloads, kinds, seen }: { payloads: readonly Payload[]; kinds: readonly string[]; seen?: Seen }) =>
   kinds.flatMap(kind =>
     payloads
       .filter(one => one.kind === kind)
@@ -180,6 +234,7 @@ export const Bodies = ({ payloads, kinds }: { payloads: readonly Payload[]; kind
           key={`${kind} ${one.seq}`}
           title={`${payloadTitles[kind] ?? words(kind)}${one.bytes > 1_048_576 ? ` (${bytes(one.bytes)}, too large to show in full)` : ''}`}
           value={one.body}
+          seen={seen}
         />
       )),
   )

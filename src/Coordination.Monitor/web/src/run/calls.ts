@@ -1,5 +1,6 @@
 import type { JournalRow, TranscriptEntry } from '../api/types'
 import { spendText } from '../ui/format'
+import type { IconName } from '../ui/Icon'
 import { effectMark } from '../ui/marks'
 
 /** One call of a tool or a model, or something else that a step wrote into the journal: the announcement and the end of a call are one. */
@@ -17,6 +18,19 @@ export interface StepCall {
   /** Whether the call counts toward the cost. Its amount may be unknown. */ paid: boolean
   durationMs: number | null
 }
+
+export const callKinds: Record<StepCall['kind'], readonly [icon: IconName, what: string]> = {
+  model: ['agents', 'Model'],
+  read: ['search', 'Read'],
+  effect: ['bolt', 'Effect'],
+  value: ['copy', 'Recorded value'],
+  word: ['person', 'Manual resolution'],
+}
+
+export const hasFailed = (call: StepCall): boolean => call.code !== null && call.state !== 'succeeded'
+
+/** A read has only one record, which the worker writes at its end. */
+export const startOf = (call: StepCall): number => Date.parse(call.at) - (call.seqs.length === 1 ? (call.durationMs ?? 0) : 0)
 
 const isModel = (row: JournalRow): boolean => row.model !== null || /^model(@|$)/.test(row.tool ?? '')
 const kindOf = (row: JournalRow): StepCall['kind'] =>

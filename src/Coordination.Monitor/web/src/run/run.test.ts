@@ -22,6 +22,7 @@ const timeline = (bars: TimelineBar[], end: number, ended = true): Timeline => (
   to: at(end),
   now: at(end),
   ended,
+  calls: null,
   lanes: [
     {
       stepId: 'a',
@@ -81,6 +82,7 @@ describe('the timeline', () => {
     const placed = placeTimeline(shown, shown.lanes, true)
     expect(placed.scale.folds).toHaveLength(1)
     expect(placed.lanes[0]?.ms).toBe(20_000)
+    expect(placed.lanes[0]?.elapsedMs).toBe(100_010_000)
   })
   it('puts ticks at round distances, apart from each other', () => {
     const shown = timeline([bar(0, 60)], 60)

@@ -1,4 +1,4 @@
-import type { Timeline, TimelineBar, TimelineLane } from '../api/types'
+import type { LaneCalls, Timeline, TimelineBar, TimelineLane } from '../api/types'
 
 export interface Span {
   from: number
@@ -90,13 +90,18 @@ const only = (lane: TimelineLane, attempt: number): TimelineLane => {
   const { ms, since } = timeIn(bars.some(worked) ? bars.filter(worked) : bars)
   return { ...lane, bars, tookMs: ms, since }
 }
+const callsByLane = (timeline: Timeline): ((lane: TimelineLane) => LaneCalls | undefined) => {
+  const calls = new Map(timeline.calls?.map(one => [`${one.stepId} ${one.undo}`, one]))
+  return lane => calls.get(`${lane.stepId} ${lane.undo}`)
+}
 export const lanesOf = (timeline: Timeline, filter: LaneFilter, attempt: number | null, text: string): TimelineLane[] => {
   const words = text.trim().toLowerCase()
+  const callsIn = callsByLane(timeline)
   return timeline.lanes
     .map(lane => (attempt === null ? lane : only(lane, attempt)))
     .filter(
       lane =>
-        laneFits[filter](lane) &&
+        (laneFits[filter](lane) || (filter === 'failed' && !!callsIn(lane)?.failed)) &&
         (words === '' ||
           `${lane.stepId} ${lane.agentType} ${lane.bars.map(bar => bar.detail ?? '').join(' ')}`.toLowerCase().includes(words)),
     )
@@ -112,7 +117,14 @@ export interface Placed {
   scale: Scale
   from: number
   to: number
-  lanes: readonly { lane: TimelineLane; bars: readonly PlacedBar[]; tries: number; ms: number }[]
+  lanes: readonly {
+    lane: TimelineLane
+    bars: readonly PlacedBar[]
+    tries: number
+    ms: number
+    elapsedMs: number
+    calls: LaneCalls | undefined
+  }[]
   ticks: readonly { at: number; ms: number }[]
 }
 
@@ -157,6 +169,7 @@ export const placeTimeline = (timeline: Timeline, lanes: readonly TimelineLane[]
             { from: Math.max(span.from, span.to - edge), to: span.to },
           ]
     })
+  const callsIn = callsByLane(timeline)
   const scale = foldedScale(spans, from, to, fold)
   return {
     scale,
@@ -167,6 +180,11 @@ export const placeTimeline = (timeline: Timeline, lanes: readonly TimelineLane[]
       lane,
       tries: Math.max(1, ...lane.bars.map(bar => bar.attempt ?? 1)),
       ms: lane.tookMs + (lane.since === null ? 0 : Math.max(0, to - Date.parse(lane.since))),
+      elapsedMs: busy(lane.bars.map(bar => ({ from: Date.parse(bar.from), to: until(bar) }))).reduce(
+        (sum, span) => sum + Math.max(0, span.to - span.from),
+        0,
+      ),
+      calls: callsIn(lane),
       bars: lane.bars.map(bar => {
         const left = scale.x(Date.parse(bar.from))
         return { bar, left, width: Math.max(0, scale.x(until(bar)) - left), open: bar.to === null }
