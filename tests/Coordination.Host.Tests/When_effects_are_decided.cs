@@ -26,6 +26,7 @@ public sealed class When_effects_are_decided(When_effects_are_decided.Post post)
         typed.ExitCode.ShouldBe(ExitCode.Ok, typed.Error);
         foreach (var word in new[] { $"{run}", "letter", "mail@1", "to=\"eve\"", "irreversible", "indoubt", key })
             typed.Out.ShouldContain(word);
+        typed.Out.ShouldContain("""{"to":"eve"}""");
         var effect = (await AskAsync($"effects list --run {run} --status indoubt --json")).Json[0];
         effect.GetProperty("summary").GetString().ShouldBe("in doubt");
         effect.GetProperty("calls").GetInt32().ShouldBe(1);

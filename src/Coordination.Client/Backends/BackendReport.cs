@@ -21,6 +21,9 @@ internal sealed record BackendReport
     public int? Permits { get; init; }
     public CallCounts Counts { get; init; }
 
+    /// <inheritdoc cref="BackendState.LastError"/>
+    public string? LastError { get; init; }
+
     /// <summary>Whether a call has succeeded, or has run for so long that the backend must have accepted it.</summary>
     public bool IsServed { get; init; }
 

@@ -17,6 +17,9 @@ internal sealed record BackendState
     public ImmutableDictionary<string, BackendMember> Members { get; init; } = [];
     public ImmutableList<Breaker> Breakers { get; init; } = [];
 
+    /// <summary>The kind of the last failure, such as its HTTP status. It has nothing of a request or a response.</summary>
+    public string? LastError { get; init; }
+
     /// <summary>When the breaker for errors last closed. A slow start follows.</summary>
     public DateTimeOffset? RecoveredAt { get; init; }
 

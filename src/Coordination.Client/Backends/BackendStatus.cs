@@ -29,6 +29,9 @@ internal sealed record BackendStatus
     /// <summary>The calls of the last minute or two.</summary>
     public CallCounts Recent { get; init; }
 
+    /// <inheritdoc cref="BackendState.LastError"/>
+    public string? LastError { get; init; }
+
     /// <summary>The breakers that are open or half-open.</summary>
     public IReadOnlyList<Breaker> OpenBreakers { get; init; } = [];
 
@@ -53,6 +56,7 @@ internal sealed record BackendStatus
                 : limit.Value is not null || load.Waiting > 0 ? "limited"
                 : "ok",
             InCode = state.InCode,
+            LastError = state.LastError is { } error ? Text.Bounded(error, 100) : null,
             LearnedLimit = limit.Value,
             PausedUntil = limit.PausedUntil > now ? limit.PausedUntil : null,
             Processes = members.Count,

@@ -50,6 +50,12 @@ internal static class BackendPrinter
                 Print("rejected", $"{Percent(row.RejectionRate)} of the checked answers");
             foreach (var breaker in row.OpenBreakers)
                 Print("breaker", $"open since {Output.When(breaker.OpenedAt)}. {breaker.Description}");
+            if (row.OpenBreakers.Count > 0)
+            {
+                Print("probe", $"the next call from {Output.When(row.OpenBreakers.Min(breaker => breaker.OpenUntil))}");
+                Print("runs", "search for waits:backend");
+                Print("reset", "`coordination backends reset NAME` closes the breakers at once");
+            }
             foreach (var model in row.Versions)
             {
                 var before = model.Previous is null ? "" : $" (previously {model.Previous})";

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Data.Common;
 using System.Text.Json;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Runs;
@@ -63,6 +64,7 @@ internal static class EffectsCommand
                     most,
                     cancellationToken
                 );
+                var isTable = false;
                 invocation.Output.Show(
                     effects,
                     _ =>
@@ -83,12 +85,40 @@ internal static class EffectsCommand
                             );
                         }
                         invocation.Output.Table(table, effects.Count, most, "effect");
+                        isTable = true;
                     }
                 );
+                if (isTable && !office.IsTeam)
+                    await PrintDoubtsAsync(office, effects, invocation.Output, cancellationToken);
                 return ExitCode.Ok;
             }
         );
         return command;
+    }
+
+    private static async Task PrintDoubtsAsync(
+        Office office,
+        IEnumerable<EffectInfo> effects,
+        Output output,
+        CancellationToken cancellationToken
+    )
+    {
+        var (calls, viewer) = (new EffectCallReads(office.Views, office.AuditTrail), Viewer.AtCommandLine(Environment.UserName));
+        try
+        {
+            foreach (var effect in effects.Where(effect => effect.Status == "indoubt"))
+            {
+                if (await calls.LastAsync(viewer, effect.RunId, effect.Key, cancellationToken) is not { } call)
+                    continue;
+                var arguments = call.Arguments ?? "arguments that were not kept";
+                output.Line(Text.Bounded($"{effect.Key} was called at {Output.When(call.CalledAt)} with {arguments}", 70_000));
+            }
+        }
+        catch (DbException)
+        {
+            // The list itself needs neither the audit log nor the right to write.
+            output.Line("Arguments are not shown: the journal could not be read, or the audit log could not be written.");
+        }
     }
 
     private static Command Resolve(Terminal terminal)

@@ -156,6 +156,7 @@ internal static class RunEndpoints
             }
         );
         run.MapTranscript();
+        run.MapCauses();
         run.MapFeed();
         run.MapGet("/steps/{step}/contents", ContentsAsync).Requires(MonitorRole.PayloadReader);
         run.MapGet("/export", ExportAsync);

@@ -62,7 +62,7 @@ internal sealed record BackendView
             ErrorRate = Rate(recent.Errors, calls),
             RefusalRate = Rate(recent.Refused, calls),
             RejectionRate = Rate(recent.Rejected, recent.Checked),
-            OpenBreakers = [.. status.OpenBreakers.Select(OpenBreaker.Of)],
+            OpenBreakers = [.. status.OpenBreakers.Select(breaker => OpenBreaker.Of(breaker, status.LastError))],
             Versions =
             [
                 .. status
@@ -102,7 +102,7 @@ internal sealed record BackendLimits(
 /// <param name="Description">The cause, and what happens to calls.</param>
 internal sealed record OpenBreaker(string Signal, string? AgentType, DateTimeOffset OpenedAt, DateTimeOffset OpenUntil, string Description)
 {
-    public static OpenBreaker Of(Breaker breaker)
+    public static OpenBreaker Of(Breaker breaker, string? lastError)
     {
         var (signal, agent) = (breaker.Id.Signal, Text.Bounded(breaker.Id.AgentType, 64));
         return new OpenBreaker(
@@ -112,7 +112,8 @@ internal sealed record OpenBreaker(string Signal, string? AgentType, DateTimeOff
             breaker.OpenUntil,
             signal switch
             {
-                BreakerSignal.Errors => "Calls fail. They use their fallback or wait until probes succeed.",
+                BreakerSignal.Errors => "Calls fail. They use their fallback or wait until probes succeed."
+                    + (lastError is null ? "" : $" Last error: {lastError}."),
                 BreakerSignal.Slowness => $"Calls of {agent} are slow. Its calls that have a fallback use it. All other calls go on.",
                 _ => $"Answers to {agent} fail their check. Its checked calls that have a fallback use it. All other calls go on.",
             }

@@ -11,6 +11,14 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
     private static readonly Sql MaxAlertsOfOneKind = $"150";
     private readonly SqlDialect sql = reads.Dialect;
 
+    /// <summary>The chains with an unfinished or a new run. Between two rounds, a loop may have only a submission that is on its way.</summary>
+    private Sql LiveChains =>
+        $"""
+            SELECT COALESCE(c.chain_id, m.run_id) FROM coordination.monitor_run m LEFT JOIN coordination.run_chain c ON c.run_id = m.run_id
+            WHERE m.status IN ('running', 'cancelling', 'compensating')
+            UNION ALL SELECT chain_id FROM coordination.run_chain WHERE at > {time.GetUtcNow().AddMinutes(-1)}
+            """;
+
     /// <summary>Breaks down the cost of the last UTC days, including today.</summary>
     /// <exception cref="Refusal">The axis is unknown, or the number of days is out of range.</exception>
     public async Task<SpendReport> ReportAsync(string? by, int days, CancellationToken cancellationToken)
@@ -42,7 +50,7 @@ internal sealed class SpendReads(Reads reads, TimeProvider time)
             SELECT a.id, a.kind, a.message, a.raised_at, a.run_id, a.agent_type, t.owner, a.budget_id,
               (SELECT count(*) FROM coordination.budget_wait w WHERE w.budget_id = a.budget_id) AS waiting
             FROM (SELECT *, row_number() OVER (PARTITION BY kind = 'budget-held' ORDER BY raised_at DESC, id) AS number
-              FROM coordination.coord_v1_spend_alerts WHERE is_open) a
+              FROM coordination.coord_v1_spend_alerts WHERE is_open AND (kind <> 'loop' OR run_id IN ({LiveChains}))) a
             LEFT JOIN coordination.agent_type t ON t.agent_type = a.agent_type
             WHERE a.number <= {MaxAlertsOfOneKind} ORDER BY a.number
             """,

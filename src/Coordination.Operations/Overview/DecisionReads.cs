@@ -60,6 +60,7 @@ internal sealed class DecisionReads
     {
         var shown = all.Take(MaxShown).ToList();
         var runs = await RunsAsync([.. shown.Select(one => one.RunId).OfType<Guid>().Distinct()], cancellationToken);
+        var locks = await LocksAsync([.. runs.Keys], cancellationToken);
         return new OpenDecisions(
             [
                 .. shown.Select(one =>
@@ -68,6 +69,8 @@ internal sealed class DecisionReads
                         {
                             RunName = known.Name,
                             About = known.About,
+                            Requester = known.Requester,
+                            Locks = locks[(run, null)].Union(locks[(run, one.StepId)]).ToList() is [_, ..] held ? held : null,
                         }
                         : one
                 ),
@@ -128,21 +131,48 @@ internal sealed class DecisionReads
         );
     }
 
-    private async Task<IReadOnlyDictionary<Guid, (string Name, string? About)>> RunsAsync(
+    private async Task<IReadOnlyDictionary<Guid, (string Name, string? About, string? Requester)>> RunsAsync(
         Guid[] ids,
         CancellationToken cancellationToken
     ) =>
         ids.Length == 0
-            ? new Dictionary<Guid, (string, string?)>()
+            ? new Dictionary<Guid, (string, string?, string?)>()
             : (
                 await reads.QueryAsync(
-                    $"SELECT run_id, name, business_scope FROM coordination.coord_v1_runs WHERE run_id {ids:in}",
-                    row => (Id: row.Id("run_id"), Name: row.Text("name"), About: row.TextOrNull("business_scope")),
+                    $"SELECT run_id, name, business_scope, requester FROM coordination.coord_v1_runs WHERE run_id {ids:in}",
+                    row =>
+                        (
+                            Id: row.Id("run_id"),
+                            Name: row.Text("name"),
+                            About: row.TextOrNull("business_scope"),
+                            Requester: row.TextOrNull("requester")
+                        ),
                     cancellationToken
                 )
             )
                 .DistinctBy(run => run.Id)
-                .ToDictionary(run => run.Id, run => (run.Name, run.About));
+                .ToDictionary(run => run.Id, run => (run.Name, run.About, run.Requester));
+
+    private async Task<ILookup<(Guid RunId, string? StepId), DecisionLock>> LocksAsync(Guid[] runs, CancellationToken cancellationToken)
+    {
+        var rows =
+            runs.Length == 0
+                ? []
+                : await reads.QueryAsync(
+                    $"""
+                    SELECT h.run_id, h.step_id, h.tenant, h.name, (SELECT count(DISTINCT w.run_id) FROM coordination.coord_v1_locks w
+                      WHERE w.tenant = h.tenant AND w.name = h.name AND w.state = 'waiting' AND w.run_id <> h.run_id) AS waiting
+                    FROM coordination.coord_v1_locks h WHERE h.run_id {runs:in} AND h.state IN ('held', 'inherited') ORDER BY h.name
+                    """,
+                    row =>
+                        (
+                            Holder: (row.Id("run_id"), row.TextOrNull("step_id")),
+                            Lock: new DecisionLock(row.Text("tenant"), row.Text("name"), row.Long("waiting"))
+                        ),
+                    cancellationToken
+                );
+        return rows.ToLookup(row => row.Holder, row => row.Lock);
+    }
 
     private static OpenDecision Of(SpendAlert alert) =>
         new(

@@ -40,7 +40,16 @@ internal sealed record OpenDecision(
 {
     /// <summary>Of a budget: what it holds, and why.</summary>
     public BudgetHold? Budget { get; init; }
+
+    /// <summary>Who submitted the run.</summary>
+    public string? Requester { get; init; }
+
+    /// <summary>The locks that the step or its run holds while it waits; null if there are none.</summary>
+    public IReadOnlyList<DecisionLock>? Locks { get; init; }
 }
+
+/// <summary>A lock that stays held until a decision is made, and the number of other runs that wait for it.</summary>
+internal sealed record DecisionLock(string Tenant, string Name, long WaitingRuns);
 
 /// <summary>In which order people decide, and what may be decided together. Pure.</summary>
 internal static class DecisionRules

@@ -47,6 +47,7 @@ internal sealed class BackendCall(LocalBackend backend, BackendRequest request)
 
                 IsRefused = true;
                 seen.Count(new CallCounts(Refused: 1));
+                seen.LastError = "HTTP 429";
                 if (request.EarlierCalls < TellingRefusals)
                 {
                     seen.Refused(generation);
@@ -74,11 +75,12 @@ internal sealed class BackendCall(LocalBackend backend, BackendRequest request)
         );
 
     /// <summary>Reports a failure by the backend's fault, such as HTTP 5xx, a broken connection or a timeout.</summary>
-    public void Failed(TimeSpan? retryAfter) =>
+    public void Failed(TimeSpan? retryAfter, string? kind = null) =>
         backend.Observe(
             (seen, grant) =>
             {
                 seen.Count(new CallCounts(Errors: 1));
+                seen.LastError = kind;
                 if (retryAfter is not { Ticks: > 0 })
                 {
                     Testify(seen, grant, BreakerId.Errors, isGood: false);

@@ -14,6 +14,9 @@ internal sealed class BackendObservations
     private CallCounts counts;
     private (long Generation, int Count) refusals;
 
+    /// <inheritdoc cref="BackendState.LastError"/>
+    public string? LastError { get; set; }
+
     public bool HasRefusal => counts.Refused > 0;
 
     public void Count(CallCounts more) => counts = counts.Plus(more);
@@ -71,12 +74,13 @@ internal sealed class BackendObservations
         report = report with
         {
             Counts = counts,
+            LastError = LastError,
             IsServed = report.IsServed || counts.Good > 0,
             Refusals = refusals,
             Evidence = evidence.ToImmutableDictionary(),
             Versions = versions.ToImmutableDictionary(),
         };
-        (counts, refusals) = (default, default);
+        (counts, refusals, LastError) = (default, default, null);
         evidence.Clear();
         versions.Clear();
         return report;

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Coordination.Contracts;
 using Microsoft.Extensions.Logging;
 
@@ -23,10 +24,17 @@ internal static class AttemptFailures
     public static readonly Verdict TimedOut = new(FailureClass.Timeout, ReasonCode.DeadlineExceeded);
 
     /// <summary>
-    /// Logs a failure under a new incident id, which is all that the reply carries of the exception. Votes are sealed until the ballot closes, and a
+    /// Logs a failure under a new incident id. The reply has an unhandled exception's type, never its message. Votes are sealed until the ballot closes, and a
     /// message could reveal the choice, so only the stack trace of a voter's failure is logged.
     /// </summary>
-    public static StepReply Fail(ILogger logger, AgentRegistration agent, StepCommand command, Verdict verdict, Exception? exception)
+    public static StepReply Fail(
+        ILogger logger,
+        AgentRegistration agent,
+        StepCommand command,
+        Verdict verdict,
+        Exception? exception,
+        string? worker = null
+    )
     {
         var incident = Guid.CreateVersion7().ToString("N");
         if (command is VoteCommand vote)
@@ -55,8 +63,19 @@ internal static class AttemptFailures
             detail,
             incident
         );
+        if (verdict.Detail is null && exception is not null && worker is not null)
+        {
+            var cause = $"Unhandled {Text.Bounded(TypeOf(exception), 100)} on worker {worker}, incident {incident}.";
+            verdict = verdict with { Detail = $"{cause} The worker's log has the message." };
+        }
+
         return StepReply.Failed(command, verdict, incident);
     }
+
+    private static string TypeOf(Exception exception) =>
+        exception is AggregateException or TargetInvocationException && exception.InnerException is { } inner
+            ? TypeOf(inner)
+            : exception.GetType().Name;
 
     private static string StackTraceOf(Exception exception)
     {

@@ -5,7 +5,13 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Workers;
 
 /// <summary>Prepares the context of an attempt, runs its agent once, and returns the outcome. It never throws and knows nothing of claims.</summary>
-internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, BodyStore bodies, ILoggerFactory loggers)
+internal sealed class StepExecutor(
+    IServiceScopeFactory scopes,
+    RunClient runs,
+    BodyStore bodies,
+    WorkerIdentity identity,
+    ILoggerFactory loggers
+)
 {
     /// <param name="agent">The agent type.</param>
     /// <param name="command">The command.</param>
@@ -112,7 +118,9 @@ internal sealed class StepExecutor(IServiceScopeFactory scopes, RunClient runs, 
         }
 
         AttemptOutcome Failed(Verdict verdict, Exception? error) =>
-            new AttemptOutcome.Reply(AttemptFailures.Fail(logger, agent, command, AttemptFailures.Doubtful(verdict, effects), error));
+            new AttemptOutcome.Reply(
+                AttemptFailures.Fail(logger, agent, command, AttemptFailures.Doubtful(verdict, effects), error, identity.Instance)
+            );
 
         // If the plan names no contract and this agent cannot read the input, the run tries a worker of another contract.
         Verdict Classify(Exception error) =>

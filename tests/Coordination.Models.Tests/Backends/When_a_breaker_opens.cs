@@ -18,6 +18,7 @@ public sealed class When_a_breaker_opens
         var model = provider.Client(WireFormat.OpenAIChat).AtBackend("main");
         await Fleet.ManyAsync(8, () => worker.AnswerOfAsync(model.Or(spare.Client(WireFormat.Anthropic))));
         await worker.UntilAsync("main", "open");
+        (await worker.BackendsAsync()).Single(one => one.Name == "main").LastError.ShouldBe("HTTP 500");
         await worker.RestartAsync();
 
         var waiting = await worker.AskAsync(model);

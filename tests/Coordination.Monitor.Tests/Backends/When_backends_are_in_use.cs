@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json;
 using Coordination.Monitor.Tests.Acting;
 using Coordination.Monitor.Tests.Matters;
@@ -105,6 +107,32 @@ public abstract class When_backends_are_in_use(bool postgres) : IAsyncLifetime
                 ignoreOrder: true
             );
         (await host.Services.GetRequiredService<OverviewReads>().AttentionAsync(Stop)).Count.ShouldBe(2, "the others have closed");
+    }
+
+    [Fact, Trait("req", "UPS-03")]
+    public async Task An_open_breaker_names_its_last_error_and_its_reset_is_audited()
+    {
+        var state = new BackendState { Breakers = [BreakerRules.Opened(BreakerId.Errors, now)], LastError = "HTTP 503" };
+        await StoreAsync("openai", "red", BackendJson.Write(state));
+        (await ListAsync(1))[0].OpenBreakers[0].Description.ShouldEndWith("Last error: HTTP 503.");
+        using var bob = host.As("bob");
+
+        (await ResetAsync(ann, "openai")).ShouldBe(HttpStatusCode.Forbidden);
+        (await ResetAsync(bob, "other")).ShouldBe(HttpStatusCode.NotFound);
+        (await ResetAsync(bob, "openai")).ShouldBe(HttpStatusCode.OK);
+
+        await ListAsync(0);
+        var audit = (await bob.ReadAsync("audit?kind=backend.reset")).GetProperty("rows");
+        audit.EnumerateArray().ShouldHaveSingleItem().GetProperty("reason").GetString().ShouldBe("it works again");
+
+        static async Task<HttpStatusCode> ResetAsync(HttpClient client, string name)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "backends/reset");
+            request.Content = JsonContent.Create(new { name, reason = "it works again" });
+            request.Headers.Add("X-Coordination", "1");
+            using var response = await client.SendAsync(request, Stop);
+            return response.StatusCode;
+        }
     }
 
     [Fact, Trait("kind", "security")]

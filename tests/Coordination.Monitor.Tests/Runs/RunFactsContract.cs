@@ -33,6 +33,9 @@ public abstract class RunFactsContract
         await FindsAsync($"parent:{parent}", child);
         await FindsAsync($"parent:{parent.ToString("N")[^8..]}", child);
         await FindsAsync($"parent:{child}");
+        await FindsAsync($"chain:{parent}", parent, child);
+        await FindsAsync($"-chain:{parent.ToString("N")[^8..]}", mailing, retried);
+        await FindsAsync("status:suspended,paused");
         await FindsAsync($"agent:coder error:{error.GetProperty("reason")}", retried);
         await FindsAsync("error:NON_RETRYABLE");
 
@@ -50,6 +53,45 @@ public abstract class RunFactsContract
             }
             (await host.GetAsync($"runs/count?q={escaped}")).GetProperty("total").GetInt32().ShouldBe(expected.Length, query);
         }
+    }
+
+    [Fact]
+    public async Task A_loop_links_its_runs_and_is_reported_until_its_last_run_has_ended()
+    {
+        var stop = TestContext.Current.CancellationToken;
+        await using var host = await StartAsync();
+        var first = await host.RunAsync(Plans.One("first", new Job { Do = "ok" }));
+        var last = await host.Runs.SubmitAsync(
+            Plan.Named("last").Step("one", "coder", new Job { Do = "ask" }).Locks("ledger/17"),
+            null,
+            stop
+        );
+        await host.UntilAsync("decisions", list => list.GetProperty("total").GetInt32() == 1);
+        var (id, earlier) = ($"loop {first}", TimeProvider.System.GetUtcNow().AddMinutes(-5));
+        Sql[] loop =
+        [
+            $"""
+                INSERT INTO coordination.run_chain (run_id, origin_run_id, chain_id, kind, requester, streak, at)
+                VALUES ({last}, {first}, {first}, 'detached', 'shop', 20, {earlier})
+                """,
+            $"""
+                INSERT INTO coordination.spend_alert (id, kind, run_id, message, raised_at, logged)
+                VALUES ({id}, 'loop', {first}, 'A loop.', {earlier}, TRUE)
+                """,
+        ];
+        foreach (var insert in loop)
+            await host.Units.ExecuteAsync(insert.For(host.Units.Dialect), stop);
+
+        (await host.GetAsync($"runs/{first}/chain")).GetProperty("next")[0].GetGuid().ShouldBe(last);
+        var chain = await host.GetAsync($"runs/{last}/chain");
+        (chain.GetProperty("previous").GetGuid(), chain.GetProperty("isSuspectedLoop").GetBoolean()).ShouldBe((first, true));
+        var question = (await host.GetAsync("decisions")).GetProperty("rows")[0];
+        question.GetProperty("locks")[0].GetProperty("name").GetString().ShouldBe("ledger/17");
+        (await host.Get<SpendReads>().AlertsAsync(stop)).ShouldHaveSingleItem();
+
+        await host.Runs.CancelAsync(last, "ada", cancellationToken: stop);
+        await host.UntilAsync("runs?q=status:cancelled", page => page.GetProperty("rows").GetArrayLength() == 1);
+        (await host.Get<SpendReads>().AlertsAsync(stop)).ShouldBeEmpty();
     }
 
     [Fact]

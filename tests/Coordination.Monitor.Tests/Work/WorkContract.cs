@@ -351,6 +351,10 @@ public abstract class WorkContract
         ).ShouldBe((run, "pay", "indoubt"));
         effect.GetProperty("questionId").GetString().ShouldBe($"effect:{effect.GetProperty("key").GetString()}:1");
         effect.GetProperty("lastDetail").ValueKind.ShouldBe(JsonValueKind.String);
+        var call = $"runs/{run}/effects/call?key={effect.GetProperty("key")}";
+        (await host.TextAsync(call)).Status.ShouldBe(403);
+        (await host.GetAsync(call, "viewer,payload-reader")).GetProperty("arguments").GetString().ShouldBe("""{"order":17}""");
+        (await host.GetAsync("audit?kind=payload.read", "admin")).GetProperty("rows").GetArrayLength().ShouldBe(1);
         foreach (var query in new[] { "status=indoubt", $"run={run}", "q=PAY@1" })
             (await host.GetAsync($"effects?{query}")).GetProperty("rows").GetArrayLength().ShouldBe(1, query);
         (await host.GetAsync("effects?status=succeeded")).GetProperty("rows").GetArrayLength().ShouldBe(0);

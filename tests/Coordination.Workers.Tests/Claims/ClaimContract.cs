@@ -475,7 +475,9 @@ public abstract partial class ClaimContract : IAsyncLifetime
         var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
         var answer = await node.AnswerAsync<StepFailed>(order.RunId);
-        (answer.Class, answer.Reason, answer.Detail).ShouldBe((FailureClass.Permanent, ReasonCode.NonRetryable, null));
+        (answer.Class, answer.Reason).ShouldBe((FailureClass.Permanent, ReasonCode.NonRetryable));
+        answer.Detail!.ShouldStartWith("Unhandled InvalidOperationException on worker ");
+        answer.Detail!.ShouldNotContain("secret");
         answer.IncidentId.ShouldNotBeEmpty();
     }
 

@@ -44,6 +44,7 @@ internal static class QueryFields
         (new("step", "The step that made it fail", "step:publish", null), FieldKind.Term, "step"),
         (new("id", "A prefix or suffix of the run's id", "id:9a43de", null), FieldKind.Id, "run_id"),
         (new("parent", "A prefix or suffix of the parent run's id", "parent:9a43de", null), FieldKind.Id, "parent_run_id"),
+        (new("chain", "A first run's id, for it and all runs that it caused", "chain:9a43de", null), FieldKind.Id, "chain_id"),
         (new("model", "A model that answered one of its calls", "model:large-1", null), FieldKind.Recorded, "model"),
         (new("tool", "A tool that it called, with or without @version", "tool:refund", null), FieldKind.Recorded, "tool"),
         (new("error", "The reason of any failed attempt, even a retried one", "error:DEGRADED", null), FieldKind.Recorded, "error"),

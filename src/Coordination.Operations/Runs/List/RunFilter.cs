@@ -13,6 +13,9 @@ internal abstract record RunCondition(bool Negated)
     /// <summary>The run is a child of a run with any of these ids.</summary>
     internal sealed record Parents(IReadOnlyList<IdFragment> Any, bool Negated) : RunCondition(Negated);
 
+    /// <summary>The run has any of these ids, or its chain began with such a run.</summary>
+    internal sealed record Chains(IReadOnlyList<IdFragment> Any, bool Negated) : RunCondition(Negated);
+
     /// <summary>The run's journal has any of these models or tools, or its history has any of these errors.</summary>
     internal sealed record Recorded(string Field, IReadOnlyList<string> Any, bool Negated) : RunCondition(Negated);
 
@@ -92,6 +95,10 @@ internal static class RunFilter
             FieldKind.Recorded => new RunCondition.Recorded(column, clause.Values, clause.Negated),
             FieldKind.Label => new RunCondition.Labels(clause.Values, clause.Negated),
             FieldKind.Id when column == "parent_run_id" => new RunCondition.Parents(
+                [.. clause.Values.Select(value => QueryValues.Id(value)!)],
+                clause.Negated
+            ),
+            FieldKind.Id when column == "chain_id" => new RunCondition.Chains(
                 [.. clause.Values.Select(value => QueryValues.Id(value)!)],
                 clause.Negated
             ),

@@ -35,6 +35,7 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
             RunCondition.Statuses statuses => (Sql)$"status {statuses.Any:in}",
             RunCondition.Ids ids => Any(ids.Any, Id),
             RunCondition.Parents parents => Parents(parents.Any),
+            RunCondition.Chains chains => Chains(chains.Any),
             RunCondition.Recorded recorded => Recorded(recorded),
             RunCondition.Labels labels => (Sql)$"run_id IN ({LabelTable.Having(labels.Any)})",
             RunCondition.Times times => Any(times.Any, span => Between(times.Column, span, Parameter)),
@@ -65,6 +66,15 @@ internal sealed class RunFilterSql(SqlDialect dialect, DateTimeOffset now)
     {
         var matches = Any(any, Id);
         return $"run_id IN (SELECT child FROM (SELECT run_id AS child, parent_run_id AS run_id FROM coordination.run_child) c WHERE {matches})";
+    }
+
+    private Sql Chains(IReadOnlyList<IdFragment> any)
+    {
+        var matches = Any(any, Id);
+        return $"""
+            run_id IN (SELECT caused FROM (SELECT run_id AS caused, chain_id AS run_id FROM coordination.run_chain
+              UNION ALL SELECT run_id, run_id FROM coordination.monitor_run) c WHERE {matches})
+            """;
     }
 
     // Reads the source instead of the list's terms, so that it finds runs of earlier releases and calls of running steps.

@@ -1,3 +1,5 @@
+using Coordination.Contracts.V1;
+
 namespace Coordination.Operations;
 
 /// <summary>The words a run's badge may show, as values of <c>status</c>: statuses as they are stored, and why a run stands still.</summary>
@@ -14,6 +16,8 @@ internal static class StatusWords
             RunWords.Term("waits", WaitKinds.Person),
             RunWords.Term("waits", WaitKinds.Retry),
         ],
+        ["paused"] = [RunWords.Term("waits", WaitReason.Paused)],
+        ["suspended"] = [.. WaitReason.All.Select(reason => RunWords.Term("waits", reason))],
         ["stuck"] = [RunWords.Term("stuck", "yes")],
         ["in-doubt"] = [RunWords.Term("indoubt", "yes")],
     };

@@ -35,7 +35,7 @@ internal sealed class BackendPermit(BackendCall permit, PlannedCall call, Sessio
                 var isTooLarge = call.Known is { Calls: >= MaxFreeRefusals } known && Backend.Grant.Limit.ServedAt > known.EndedAt;
                 return !Backend.IsDown && !isTooLarge;
             case { Retryable: true, RetryAfter: var retryAfter }:
-                permit.Failed(retryAfter);
+                permit.Failed(retryAfter, ErrorKinds.Of(verdict.Value));
                 Count("error");
                 return permit.IsProbe || Backend.Grant.IsOpenByErrors;
             default:

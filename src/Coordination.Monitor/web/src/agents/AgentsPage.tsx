@@ -1,7 +1,7 @@
 import { useDeferredValue } from 'react'
 import { Link } from 'wouter'
 import { useApi } from '../api/queries'
-import type { AgentFigureList, AgentList, AgentTypeView, FigurePoint, FleetStop } from '../api/types'
+import type { AgentFigureList, AgentList, AgentTypeView, FigurePoint, FleetStop, FlowView } from '../api/types'
 import { SpanChoice, useSpan } from '../figures/spans'
 import { Trend } from '../figures/Trend'
 import { agentChoices, workChoices } from '../stops/choices'
@@ -59,15 +59,16 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
   const figures = useApi<AgentFigureList>('figures', `/figures/agents?span=${span}`, { keep: true })
   const figuresOf = new Map(figures.data?.rows.map(row => [row.agentType, row] as const))
   const total = (row: AgentTypeView): FigurePoint | undefined => figuresOf.get(row.agentType)?.total
+  const workers = new Set(query.data?.rows.flatMap(row => row.instances.filter(one => one.alive).map(one => one.instance))).size
+  // Hosts record the workers' heartbeats.
+  const flow = useApi<FlowView>('flow', '/flow', { enabled: query.isSuccess && workers === 0 })
+  const hasNoHost = workers === 0 && flow.data?.hosts.some(host => host.state === 'down')
   return (
     <Page
       title="Agents"
       note={
         query.data &&
-        `${plural(query.data.rows.length, 'type')}, ${plural(
-          query.data.rows.reduce((sum, row) => sum + row.alive, 0),
-          'worker',
-        )} online`
+        `${plural(query.data.rows.length, 'type')}, ${hasNoHost ? 'workers unknown: no host is running' : `${plural(workers, 'worker')} online`}`
       }
       actions={<StopButton choices={workChoices} />}
     >
@@ -79,6 +80,7 @@ export const AgentsPage = (_: { params: Record<string, string | undefined> }) =>
               (a, b) =>
                 Number(isAway(b) && b.waiting > 0) - Number(isAway(a) && a.waiting > 0) ||
                 b.waiting - a.waiting ||
+                b.suspended - a.suspended ||
                 a.agentType.localeCompare(b.agentType),
             )
           return data.rows.length === 0 ? (

@@ -1,3 +1,4 @@
+import { Link } from 'wouter'
 import { useApi } from '../api/queries'
 import type { BackendList, BackendState, BackendView } from '../api/types'
 import { Chip, type Mark } from '../ui/Chip'
@@ -8,6 +9,7 @@ import { Table, type Column } from '../ui/Table'
 import { Ago, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { Empty, View } from '../ui/View'
+import { ResetButton } from './ResetButton'
 
 /** In the order of the rows: problems first. */
 const marks: Record<BackendState, Mark> = {
@@ -36,9 +38,16 @@ const Backend = ({ row }: { row: BackendView }) => (
     )}
     {row.openBreakers.map((breaker, index) => (
       <div key={index} className="muted">
-        <Untrusted text={breaker.description} /> Opened <Ago at={breaker.openedAt} suffix=" ago" />.
+        <Untrusted text={breaker.description} /> Opened <Ago at={breaker.openedAt} suffix=" ago" />. Next probe from{' '}
+        <When at={breaker.openUntil} clock />.
       </div>
     ))}
+    {(row.openBreakers.length > 0 || row.pausedUntil) && (
+      <div className="row">
+        <Link href="/runs?q=waits%3Abackend">Runs that wait for a backend</Link>
+        <ResetButton name={row.name} />
+      </div>
+    )}
   </>
 )
 

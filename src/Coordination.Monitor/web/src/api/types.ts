@@ -151,6 +151,18 @@ export interface BackendList {
   rows: BackendView[]
 }
 
+/** The backend that was reset. */
+export interface BackendReset {
+  name: string
+}
+
+/** A request to close a backend's breakers and forget its learned limit and pause, for all teams. */
+export interface BackendResetRequest {
+  name: string
+  /** Why, for the audit log. */
+  reason: string
+}
+
 export interface BackendView {
   name: string
   team: string | null
@@ -409,6 +421,12 @@ export interface ContractView {
   changes: SchemaChange[]
 }
 
+export interface DecisionLock {
+  tenant: string
+  name: string
+  waitingRuns: number
+}
+
 /** How a ballot was decided. */
 export interface DecisionView {
   /** `votes`, `arbiter`, `safe-option`, `people` or `nobody`. */
@@ -658,6 +676,11 @@ export interface LaneCalls {
   stepId: string
   undo: boolean
   failed: number
+}
+
+export interface LastEffectCall {
+  calledAt: Time
+  arguments: string | null
 }
 
 export interface LeftDefinition {
@@ -934,6 +957,8 @@ export interface OpenDecision {
   effect: EffectView | null
   ballot: BallotSummary | null
   budget: BudgetHold | null
+  requester: string | null
+  locks: DecisionLock[] | null
 }
 
 export interface OpenDecisions {
@@ -1370,6 +1395,14 @@ export interface RunCancel {
   by: string
   reason: string | null
   at: Time
+}
+
+export interface RunChain {
+  chainId: Guid
+  cost: Spend | null
+  isSuspectedLoop: boolean
+  previous: Guid | null
+  next: Guid[]
 }
 
 /** Two runs side by side. */

@@ -766,12 +766,12 @@ describe('a backend', () => {
       errorRate: 0.5,
       refusalRate: 0.001,
       rejectionRate: 0,
-      openBreakers: [{ signal: 'errors', openedAt: time, description: 'Calls fail.' }],
+      openBreakers: [{ signal: 'errors', openUntil: time, openedAt: time, description: 'Calls fail.' }],
       versions: [{ model: 'large', version: 'large-2', since: time, previous: 'large-1' }],
     }
     const text = textOf(page({ name: 'a-first' }, open))
     expect(text).toMatch(
-      /Breaker open openai Calls fail. Opened .* red 40 in flight 2,000,000 tokens.min weight 3 18 1 1,200 50 % &lt; 1 % 0 %/,
+      /Breaker open openai Calls fail. Opened .* Next probe from .* Reset….* red 40 in flight 2,000,000 tokens.min weight 3 18 1 1,200 50 % &lt; 1 % 0 %/,
     )
     expect(text).toMatch(/large-2 for large since 202\d-.*, previously large-1 Idle a-first – not declared – – – – – – –/)
   })
@@ -783,10 +783,10 @@ describe('a backend', () => {
       state: 'constructor',
       limits: { concurrency: -1, callsPerMinute: null, tokensPerMinute: 2 ** 63, slowAfterMs: -9e14, weights: {} },
       pausedUntil: '9999-12-31T23:59:59.9999999+00:00',
-      openBreakers: [{ signal: 'quality', openedAt: '0001-01-01T00:00:00+00:00', description: text }],
+      openBreakers: [{ signal: 'quality', openUntil: time, openedAt: '0001-01-01T00:00:00+00:00', description: text }],
       versions: [{ model: text, version: text, since: time, previous: text }],
     })
-    expect(linksOf(markup)).toEqual([])
+    expect(linksOf(markup)).toEqual(['/runs?q=waits%3Abackend'])
     expect(textOf(markup)).not.toMatch(/\u202e|NaN|weight/)
   })
   it('is explained while there is none', () => expect(textOf(page())).toContain('No backend is in use'))

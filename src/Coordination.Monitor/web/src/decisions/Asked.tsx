@@ -2,9 +2,12 @@ import { Link } from 'wouter'
 import { still, useApi } from '../api/queries'
 import type { BallotDetail, OpenDecision } from '../api/types'
 import { Stakes } from '../ballots/Stakes'
+import { Arguments, Called } from '../effects/Call'
+import { NameLink } from '../locks/parts'
 import { Tag } from '../ui/Chip'
-import { withCents } from '../ui/format'
+import { plural, withCents } from '../ui/format'
 import { AgentLink } from '../ui/Linked'
+import { Markdown } from '../ui/Markdown'
 import { Facts } from '../ui/Page'
 import { Subject } from '../ui/Subject'
 import { Ago, Until } from '../ui/Time'
@@ -30,6 +33,9 @@ const Votes = ({ detail }: { detail: BallotDetail }) => {
   )
 }
 
+/** One plain line is the card's heading. */
+const isDocument = (text: string): boolean => /[\n`]|\*\*/.test(text)
+
 /** What is asked, by whom, and what one should know before answering. */
 export const Asked = ({ decision }: { decision: OpenDecision }) => {
   const { ballot, effect, question } = decision
@@ -37,9 +43,16 @@ export const Asked = ({ decision }: { decision: OpenDecision }) => {
   const text = withCents(question?.text ?? ballot?.question ?? (effect ? `Did the call of ${effect.tool} take effect?` : ''))
   return (
     <>
-      <h2 className={css.question} data-long={text.length > 160 || undefined}>
-        <Untrusted text={text} none="The question has no text." />
-      </h2>
+      {isDocument(text) ? (
+        <>
+          <h2 className="visually-hidden">Question</h2>
+          <Markdown text={text} complete />
+        </>
+      ) : (
+        <h2 className={css.question} data-long={text.length > 160 || undefined}>
+          <Untrusted text={text} max={Infinity} none="The question has no text." />
+        </h2>
+      )}
       <Subject text={question?.subject ?? null} />
       <Facts
         items={[
@@ -55,9 +68,12 @@ export const Asked = ({ decision }: { decision: OpenDecision }) => {
               <Untrusted text={decision.runName ?? 'open'} line />
             </Link>,
           ],
-          decision.agentType !== null && ['Requester', <AgentLink type={decision.agentType} />],
+          !ballot && !!decision.requester && ['Requester', <Untrusted text={decision.requester} line />],
+          decision.agentType !== null && ['Agent type', <AgentLink type={decision.agentType} />],
           !!question?.assignee && ['Assignee', <Untrusted text={question.assignee} line />],
-          effect !== null && ['Arguments', <Untrusted text={withCents(effect.scope)} none="–" />],
+          !!effect?.scope && ['Scope', <Untrusted text={withCents(effect.scope)} />],
+          effect !== null && ['Called', <Called effect={effect} />],
+          effect !== null && ['Key', <Untrusted text={effect.key} mono />],
           effect !== null && ['Step', <Untrusted text={effect.stepId} line />],
           ballot !== null && ['Requester', <Untrusted text={ballot.requester} line />],
           ballot !== null && ['Ballot', <Link href={`/consensus/${ballot.ballotId}`}>all votes and reasons</Link>],
@@ -66,6 +82,13 @@ export const Asked = ({ decision }: { decision: OpenDecision }) => {
           !!question?.defaultAnswer && ['Default answer', <Untrusted text={question.defaultAnswer} mono />],
         ]}
       />
+      {effect && <Facts items={[['Arguments', <Arguments effect={effect} />]]} />}
+      {decision.locks?.map(lock => (
+        <p key={lock.name}>
+          Holds lock <NameLink list="locks" of={lock} />
+          {lock.waitingRuns > 0 && `, ${plural(lock.waitingRuns, 'run waits', 'runs wait')}`}.
+        </p>
+      ))}
       {effect?.lastDetail && <Untrusted text={effect.lastDetail} />}
       {ballot && (
         <View query={query} what="the ballot" rows={4}>

@@ -10,6 +10,7 @@ import { Facts } from '../ui/Page'
 import { Ago } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import css from './decisions.module.css'
+import { Exchanges } from './Exchanges'
 
 interface Props {
   decision: OpenDecision
@@ -54,6 +55,7 @@ export const Held = ({ decision, hold, raised, next }: Props) => {
           Skip
         </Button>
       </div>
+      {budget.startsWith('loop:') && decision.runId !== null && <Exchanges chain={decision.runId} />}
     </>
   )
 }

@@ -18,6 +18,8 @@ const decision = (id: string, more: Partial<OpenDecision> = {}): OpenDecision =>
   effect: null,
   ballot: null,
   budget: null,
+  requester: null,
+  locks: null,
   ...more,
 })
 const rows = ['a', 'b', 'c'].map(id => decision(id))

@@ -9,6 +9,10 @@ import { Table } from '../ui/Table'
 import { Ago, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import { classWords } from '../run/words'
+import { Arguments } from './Call'
+
+/** Only so many rows read their arguments. The dialog shows those of any row. */
+const rowsWithArguments = 10
 
 export const inDoubt = (effect: Pick<EffectView, 'status' | 'questionId'>): boolean =>
   effect.questionId !== null || effect.status === 'indoubt'
@@ -69,7 +73,16 @@ export const EffectTable = ({
             },
           ]),
       { key: 'step', head: 'Step', cell: row => <Untrusted text={row.stepId} line /> },
-      { key: 'scope', head: 'Arguments', cell: row => <Untrusted text={withCents(row.scope)} max={100} /> },
+      {
+        key: 'scope',
+        head: 'Scope and arguments',
+        cell: row => (
+          <>
+            <Untrusted text={withCents(row.scope)} max={100} />
+            {inDoubt(row) && rows.indexOf(row) < rowsWithArguments && <Arguments effect={row} max={100} />}
+          </>
+        ),
+      },
       { key: 'key', head: 'Key', nowrap: true, cell: row => <Id id={row.key} what="effect key" /> },
       { key: 'detail', head: 'Result', wide: true, cell: row => <Untrusted text={row.lastDetail} max={180} none="–" /> },
       { key: 'calls', head: 'Calls', align: 'end', cell: row => row.calls },

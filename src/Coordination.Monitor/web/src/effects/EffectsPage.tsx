@@ -44,7 +44,7 @@ export const EffectsPage = (_: { params: Record<string, string | undefined> }) =
           className={control.input}
           style={{ width: 240 }}
           aria-label="Find effects"
-          placeholder="Tool, arguments, step or key…"
+          placeholder="Tool, scope, step or key…"
           value={find}
           onChange={event => set({ find: event.target.value })}
         />

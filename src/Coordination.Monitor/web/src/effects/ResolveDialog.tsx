@@ -7,8 +7,8 @@ import control from '../ui/control.module.css'
 import { Dialog } from '../ui/Dialog'
 import { withCents } from '../ui/format'
 import { Facts } from '../ui/Page'
-import { Ago } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
+import { Arguments, Called } from './Call'
 
 type Verdict = NonNullable<OperationParameters['verdict']>
 /** The answers there are, each with what follows from it. */
@@ -82,16 +82,12 @@ export const ResolveDialog = ({ effect, onClose }: { effect: EffectView; onClose
           ['Tool', <Untrusted text={effect.tool} line />],
           ['Run', <Untrusted text={effect.runName} line />],
           ['Step', <Untrusted text={effect.stepId} line />],
-          ['Arguments', <Untrusted text={withCents(effect.scope)} />],
-          [
-            'Called',
-            <>
-              {effect.calls} × · <Ago at={effect.changedAt} suffix=" ago" />
-            </>,
-          ],
+          effect.scope !== '' && ['Scope', <Untrusted text={withCents(effect.scope)} />],
+          ['Called', <Called effect={effect} />],
           ['Key', <Untrusted text={effect.key} mono />],
         ]}
       />
+      <Facts items={[['Arguments', <Arguments effect={effect} />]]} />
       {effect.lastDetail && (
         <p>
           <Untrusted text={effect.lastDetail} />

@@ -8,6 +8,7 @@ import { ActionButton } from '../operations/ActionButton'
 import { Boundary } from '../app/Boundary'
 import { decidedBy } from '../ballots/words'
 import { Button } from '../ui/Button'
+import { scopeOf } from '../runs/scope'
 import { runChoices } from '../stops/choices'
 import { StopButton } from '../stops/StopButton'
 import { Chip, Tag } from '../ui/Chip'
@@ -32,6 +33,7 @@ import { AuditTab } from './AuditTab'
 import { FailedCalls } from './CallLanes'
 import { Cancelled } from './Cancelled'
 import { CausesTab } from './CausesTab'
+import { Chain } from './Chain'
 import { asOf, RunValue, useRun } from './context'
 import { ConversationTab } from './ConversationTab'
 import { EffectsTab } from './EffectsTab'
@@ -187,6 +189,7 @@ const Head = ({ detail }: { detail: RunDetail }) => {
           (<Untrusted text={detail.parent.stepId} line />)
         </p>
       )}
+      <Chain />
       <Reruns />
       <RemainingEffects />
       <Marks />
@@ -308,7 +311,7 @@ export const RunPage = ({ params }: { params: Record<string, string | undefined>
           <>
             {detail.run.businessScope !== null && (
               <strong className={css.scope}>
-                <Untrusted text={detail.run.businessScope} line />
+                <Untrusted text={scopeOf(detail.run)} line />
               </strong>
             )}
             <Chip mark={runMark(detail.run)} />

@@ -11,6 +11,7 @@ import { revealedText } from '../ui/revealed'
 import { Ago, Lasted, Until, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
 import css from './runs.module.css'
+import { scopeOf } from './scope'
 
 export interface RunColumn {
   key: string
@@ -126,7 +127,7 @@ export const columns: readonly RunColumn[] = [
       ) : (
         <span className={css.run}>
           <Link href={`/runs/${run.runId}`} className="truncate">
-            <Untrusted text={run.businessScope} line />
+            <Untrusted text={scopeOf(run)} line />
           </Link>
         </span>
       ),
@@ -314,7 +315,7 @@ export const narrowColumns: readonly RunColumn[] = [
     cell: run => (
       <span className={css.run}>
         <Link href={`/runs/${run.runId}`} className="truncate">
-          <Untrusted text={run.businessScope ?? run.name} line />
+          <Untrusted text={scopeOf(run) ?? run.name} line />
         </Link>
         {run.businessScope !== null && (
           <span className={`${css.kind} muted truncate`}>

@@ -1,4 +1,5 @@
 import type { QueryClause, QueryField, RunSummary } from '../api/types'
+import { isSuspension } from '../ui/marks'
 
 type Operator = QueryClause['operator']
 const operators: readonly Operator[] = ['>=', '<=', ':', '>', '<']
@@ -127,7 +128,14 @@ export const stuckClause = (fields: readonly QueryField[] = []): string => {
 const statusWords = (run: RunSummary): string[] => {
   const still =
     run.waitKind === 'ballot' ? 'voting' : run.waitKind === 'person' ? 'waits-for-person' : run.waitKind === 'retry' ? 'retrying' : null
-  return [run.status, ...(still ? [still, 'waiting'] : []), ...(run.stuck ? ['stuck'] : []), ...(run.inDoubt ? ['in-doubt'] : [])]
+  const suspended = isSuspension(run.waitKind) ? ['suspended', run.waitKind] : []
+  return [
+    run.status,
+    ...suspended,
+    ...(still ? [still, 'waiting'] : []),
+    ...(run.stuck ? ['stuck'] : []),
+    ...(run.inDoubt ? ['in-doubt'] : []),
+  ]
 }
 const plainStatus = (value: string): string =>
   value
