@@ -74,6 +74,20 @@ public sealed class When_the_database_has_the_shipped_roles(ShippedDatabase ship
             (await shipped.ShellAsync($"pg_dump --username=postgres --inserts {database} | grep ^INSERT")).Split('\n');
     }
 
+    [Fact]
+    public async Task A_restore_cannot_finish_until_the_owner_has_raised_the_tokens()
+    {
+        (await RestoreAsync("begin", "coordination_app")).Error.ShouldContain("cannot raise the fencing tokens");
+        (await RestoreAsync("finish", "coordination_app")).Error.ShouldContain("did not complete");
+
+        (await RestoreAsync("begin", "coordination_owner")).All.ShouldContain("has paused all work");
+
+        (await RestoreAsync("finish", "coordination_app")).All.ShouldContain("The restore is finished");
+        (await Typed.RunAsync("stops", "--database", shipped.As("coordination_app"))).Out.ShouldContain("No stop is active");
+
+        Task<Typed> RestoreAsync(string step, string role) => Typed.RunAsync("restore", step, "--database", shipped.As(role));
+    }
+
     /// <summary>The page says: for whoever may run them.</summary>
     [Fact]
     [Trait("kind", "security"), Trait("req", "REG-09")]

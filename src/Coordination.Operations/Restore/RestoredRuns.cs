@@ -5,7 +5,7 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>Ends the restored runs that must not continue. It sends ordinary messages, which a host handles while the restore's stop pauses the agents.</summary>
+/// <summary>Ends the restored runs that must not continue. It sends ordinary messages, which a host handles while the agents are paused.</summary>
 internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory envelopes, AuditTrail audit, TimeProvider time)
 {
     private static readonly TimeSpan KeepWithdrawn = TimeSpan.FromDays(30);
@@ -80,7 +80,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
 
     private static HashSet<Guid> Ended(RestoreFile? file) => [.. file?.Ended ?? [], .. file?.Erasures.Runs ?? []];
 
-    /// <summary>Finds the runs and their child runs that can still start work. A compensating run's children may be its compensation, and are left out.</summary>
+    /// <summary>Finds the runs and child runs that can still start work, except children that may belong to a compensation.</summary>
     private Task<IReadOnlyList<(Guid Id, string Tenant)>> RunningAsync(HashSet<Guid> ids, CancellationToken ct) =>
         units.QueryAsync(
             $"""

@@ -161,7 +161,8 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
             .Step("pay", "clerk", new Order("pay", customer), after: ["reserve"]);
         var id = await Runs.SubmitAsync(plan.Build(), cancellationToken: Cancel);
         var begun =
-            $"count(*) FROM coordination.step_claim WHERE step_id = 'pay' AND epoch > 0 AND (owner IS NULL OR state = 'done') AND lower(CAST(run_id AS text)) = '{id}'";
+            "count(*) FROM coordination.step_claim WHERE step_id = 'pay' AND epoch > 0 AND (owner IS NULL OR state = 'done') "
+            + $"AND lower(CAST(run_id AS text)) = '{id}'";
         await Eventually.Until(
             async () => bank.Contains($"pay {customer}") || await NumberAsync(begun) > 0,
             Patience,
