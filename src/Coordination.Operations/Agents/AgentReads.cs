@@ -15,7 +15,7 @@ internal sealed class AgentReads
     private readonly AgentTypeReads types;
     private readonly Shared<AgentList> shared;
     private readonly Shared<IReadOnlyList<Claimed>> work;
-    private readonly Shared<IReadOnlyList<Claimed>> queued;
+    private readonly Shared<IReadOnlyList<Unclaimed>> queued;
 
     public AgentReads(Reads reads, OutboxReads outbox, BrokerQueues broker, AgentTypeReads types, TimeProvider time)
     {
@@ -55,8 +55,12 @@ internal sealed class AgentReads
             claims =
             [
                 .. claims,
-                .. (await queued.GetAsync(cancellationToken)).Where(one => backlogged.Contains(one.AgentType, StringComparer.Ordinal)),
+                .. (await queued.GetAsync(cancellationToken))
+                    .Where(one => backlogged.Contains(one.AgentType, StringComparer.Ordinal))
+                    .Select(one => one.AsWork(0)),
             ];
+        else if (queues.Count == 0 && !reads.Dialect.IsEmbedded)
+            claims = [.. claims, .. Agents.AtBroker(await queued.GetAsync(cancellationToken), inTransit, now)];
         return new AgentList([
             .. Agents
                 .Of(announced, claims, inTransit, queues, now)
@@ -68,13 +72,14 @@ internal sealed class AgentReads
     /// The dispatch time of each agent type's oldest unclaimed step, among the runs that have been unchanged longest. The broker counts these steps but does not
     /// report their age.
     /// </summary>
-    private Task<IReadOnlyList<Claimed>> QueuedAsync(CancellationToken cancellationToken)
+    private Task<IReadOnlyList<Unclaimed>> QueuedAsync(CancellationToken cancellationToken)
     {
         var (worker, dispatched) = (Sql.Raw(WaitKinds.Worker), Sql.Raw(StepWords.Dispatched));
         var dispatchEvent = Sql.Raw(HistoryEvents.StepDispatched);
         return reads.QueryAsync(
             $"""
-            SELECT s.agent_type, min(h.at) AS dispatched_at
+            SELECT s.agent_type, min(h.at) AS dispatched_at, count(*) AS steps,
+              EXISTS (SELECT 1 FROM coordination.agent_type t WHERE t.agent_type = s.agent_type AND NOT t.claims) AS is_external
             FROM (SELECT run_id FROM coordination.monitor_run WHERE ended_at IS NULL AND wait_kind = '{worker}' ORDER BY updated_at LIMIT {MaxQueuedRuns}) r
             JOIN coordination.coord_v1_steps s ON s.run_id = r.run_id
             JOIN coordination.coord_v1_history h ON h.run_id = r.run_id AND h.step_id = s.step_id AND h.attempt = s.attempt AND h.event = '{dispatchEvent}'
@@ -82,7 +87,7 @@ internal sealed class AgentReads
               AND NOT EXISTS (SELECT 1 FROM coordination.coord_v1_claims c WHERE c.run_id = s.run_id AND c.step_id = s.step_id AND c.attempt = s.attempt)
             GROUP BY s.agent_type
             """,
-            row => new Claimed(row.Text("agent_type"), Owner: null, Claims: 0, Waiting: 0, row.Time("dispatched_at")),
+            row => new Unclaimed(row.Text("agent_type"), (int)row.Long("steps"), row.Time("dispatched_at"), row.Bool("is_external")),
             cancellationToken
         );
     }
@@ -111,6 +116,12 @@ internal sealed record Announced(
     DateTimeOffset LastSeenAt,
     long? IntervalMs = null
 );
+
+/// <summary>The dispatched steps of an agent type that have no claim. An external worker takes none, even while it works.</summary>
+internal sealed record Unclaimed(string AgentType, int Steps, DateTimeOffset Since, bool IsExternal)
+{
+    public Claimed AsWork(int waiting) => new(AgentType, Owner: null, waiting, waiting, Since);
+}
 
 /// <summary>The open attempts of an agent type that one process owns, or that have no owner.</summary>
 internal sealed record Claimed(string AgentType, string? Owner, int Claims, int Waiting, DateTimeOffset? OldestWaitAt);

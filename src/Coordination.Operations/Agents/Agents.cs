@@ -36,6 +36,15 @@ internal static class Agents
         ];
     }
 
+    /// <summary>The steps that have left the outbox and stay unclaimed, for a monitor that cannot ask the broker.</summary>
+    public static IEnumerable<Claimed> AtBroker(IEnumerable<Unclaimed> unclaimed, IReadOnlyList<EndpointFlow> outbox, DateTimeOffset now) =>
+        unclaimed
+            .Where(one => !one.IsExternal && now - one.Since > StuckRun.Quiet)
+            .Select(one =>
+                one.AsWork(one.Steps - outbox.Where(flow => Wire.AgentTypeOf(flow.Endpoint) == one.AgentType).Sum(flow => flow.Waiting))
+            )
+            .Where(work => work.Waiting > 0);
+
     public static AgentTypeView With(AgentTypeView type, AgentAbout about) =>
         type with
         {

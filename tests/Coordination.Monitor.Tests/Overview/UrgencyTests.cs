@@ -99,6 +99,20 @@ public sealed class UrgencyTests
     }
 
     [Fact]
+    public void A_monitor_without_a_broker_reports_a_missing_worker_and_counts_no_step_twice()
+    {
+        var since = Now.AddMinutes(-1);
+        EndpointFlow[] outbox = [new("agent-pay", 1, 0, Now, 0, null)];
+        var work = Coordination.Operations.Agents.AtBroker([new("pay", 3, since, false), new("python", 1, since, true)], outbox, Now);
+
+        var item = AttentionList
+            .Of(Quiet with { Agents = Coordination.Operations.Agents.Of([], [.. work], outbox, [], Now) })
+            .ShouldHaveSingleItem();
+
+        (item.Title, item.Count, item.Since).ShouldBe(("No worker is processing pay", 3, since));
+    }
+
+    [Fact]
     public void A_quiet_backbone_needs_nobody()
     {
         AttentionList.Of(Quiet).ShouldBeEmpty();
