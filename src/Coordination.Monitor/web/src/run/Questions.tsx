@@ -8,6 +8,7 @@ import { NextDecision } from '../operations/NextDecision'
 import { Button } from '../ui/Button'
 import { withCents } from '../ui/format'
 import { Icon } from '../ui/Icon'
+import { Markdown } from '../ui/Markdown'
 import { Subject } from '../ui/Subject'
 import { Ago, When } from '../ui/Time'
 import { Untrusted } from '../ui/Untrusted'
@@ -60,7 +61,7 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
           )}
         </span>
         <div>
-          <Untrusted text={withCents(question.text)} />
+          <Markdown text={withCents(question.text)} complete />
         </div>
         <Subject text={question.subject} />
         {question.defaultAnswer && (
@@ -88,7 +89,7 @@ const Asked = ({ detail, step, question }: { detail: RunDetail; step: StepView; 
             schema: question.schema,
             about: (
               <>
-                <Untrusted text={withCents(question.text)} />
+                <Markdown text={withCents(question.text)} complete />
                 <Subject text={question.subject} />
               </>
             ),
