@@ -74,7 +74,7 @@ internal static class RestoreCommand
         {
             Description = "How long to wait for the hosts before refusing. Default: 60.",
             HelpName = "SECONDS",
-        }.Within(0, 86_400, "--timeout must be from 0 to 86400 seconds.");
+        }.Within(0, 86_400, "--timeout must be from 0 to 86400 seconds.", Times.Second);
         return WithFile(
             new("finish", "While a host runs: complete the cancellations and erasures, then end only the restore's own pauses.")
             {

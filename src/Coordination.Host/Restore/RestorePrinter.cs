@@ -15,6 +15,10 @@ internal static class RestorePrinter
                 );
                 Pauses(output, report);
                 List(output, "Runs cancelled during the restore", report.Cancelled.Select(id => $"{id}"));
+                if (report is { Cancelled.Count: > 0, Lost: not null })
+                    output.Line(
+                        "A run that had ended in the old database may now end with COMPENSATION_FAILED. That calls for no manual compensation."
+                    );
                 List(output, "Left for a host and `restore finish`", report.Waiting);
                 if (report.Lost is { } lost)
                 {
@@ -43,21 +47,13 @@ internal static class RestorePrinter
 
     private static void Lost(Output output, LostPeriod lost)
     {
-        if (lost.Since is not null)
-            output.Line(
-                $"The file omits runs and effects before {Output.When(lost.Since)}. If the backup is older, these lists are incomplete."
-            );
+        if (lost.Gap is { } gap)
+            output.Line($"WARNING: {gap}");
         if (lost.Effects.Count == 0)
             output.Line("The file has no effect that this database lacks.");
-        foreach (
-            var group in lost.Effects.OrderByDescending(one => one.HappensTwice).GroupBy(TitleOf, one => one.Effect, StringComparer.Ordinal)
-        )
+        foreach (var group in lost.Effects.OrderByDescending(one => one.HappensTwice).GroupBy(TitleOf, StringComparer.Ordinal))
         {
-            List(
-                output,
-                group.Key,
-                group.Select(one => $"run {one.RunId}, {Part(one)} {one.StepId}: {one.Tool} {one.Status}, key {one.Key}")
-            );
+            List(output, group.Key, group.Select(Line));
         }
         List(
             output,
@@ -66,8 +62,14 @@ internal static class RestorePrinter
         );
         List(output, "Budgets that differ", lost.Budgets.Select(one => $"{one.Old.Id}: was {Use(one.Old)}; is {Use(one.Restored)}"));
         output.Line($"Spend missing from the backup: {Money.Format(lost.SpendUsd)}");
+    }
 
-        static string Part(SavedEffect effect) => effect.Compensating ? "compensation of" : "step";
+    private static string Line(LostEffect lost)
+    {
+        var effect = lost.Effect;
+        var run = lost.CausedBy is { } cause && cause != effect.RunId ? $"{cause}, through its run {effect.RunId}" : $"{effect.RunId}";
+        var part = effect.Compensating ? "compensation of" : "step";
+        return $"run {run}, {part} {effect.StepId}: {effect.Tool} {effect.Status}, key {effect.Key}";
     }
 
     private static string TitleOf(LostEffect lost) =>

@@ -25,7 +25,7 @@ internal sealed class RepeatRules(
         var again = effect.Compensating
             ? !ended.Contains(owner) && !compensated.Contains(new(effect.RunId, effect.StepId))
             : running && !cancelled.Contains(owner);
-        return new(effect, again ? "yes" : "no");
+        return new(effect, again ? "yes" : "no") { CausedBy = owner };
     }
 
     public LostRun Judge(SavedRun run) =>

@@ -29,6 +29,8 @@ internal sealed class RestoreDesk(
         await CheckAsync(file, ct);
         await PauseAsync(file, viewer, ct);
         await RaiseTokensAsync(ct);
+        if (file is not null)
+            await runs.DeleteConversationsAsync(file, viewer, ct);
         await runs.SendAsync(file, await RestoreLog.ReadAsync(units, ct), viewer, ct);
         await EraseAsync(file, viewer, ct);
         await audit.WriteAsync(Entry(viewer, RestoreLog.Apply, RestoreFile.NameOf(file), "fencing tokens raised"), ct);
@@ -106,10 +108,13 @@ internal sealed class RestoreDesk(
         }
         if (file is null || acceptsRepeats)
             return null;
-        var twice = (await reads.CompareAsync(file, RestoredRuns.Unwanted(file, log), ct)).Effects.Count(effect => effect.HappensTwice);
-        return twice == 0
-            ? null
-            : $"Effects that would happen twice: {twice}. `restore status FILE` lists them. Cancel their runs, or add --accept-repeats.";
+        var lost = await reads.CompareAsync(file, RestoredRuns.Unwanted(file, log), ct);
+        if (lost.Gap is { } gap)
+            return $"{gap} If you have checked that nothing would be repeated, add --accept-repeats.";
+        return lost.Effects.Count(effect => effect.HappensTwice) is > 0 and var twice
+            ? $"Effects that would happen twice: {twice}. `restore status FILE` lists them. "
+                + "Cancel their runs, which compensates the steps that the backup has, or add --accept-repeats."
+            : null;
     }
 
     private async Task PauseAsync(RestoreFile? file, Viewer viewer, CancellationToken ct)

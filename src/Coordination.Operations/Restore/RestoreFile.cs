@@ -32,6 +32,16 @@ internal sealed record RestoreFile
 
     /// <summary>Limits the runs, effects and budgets. The other lists are always complete.</summary>
     public required DateTimeOffset? Since { get; init; }
+    public required DateTimeOffset SavedAt { get; init; }
+
+    /// <summary>When the database last recorded any work. The backup's last record must be older.</summary>
+    public required DateTimeOffset LastActivity { get; init; }
+
+    /// <summary>The same before <see cref="Since"/>. The backup must have that record.</summary>
+    public required DateTimeOffset LastOmitted { get; init; }
+
+    /// <summary>All conversations. One that only the backup has was deleted later.</summary>
+    public required IReadOnlyList<Guid> Conversations { get; init; }
     public required IReadOnlyList<SavedStop> Stops { get; init; }
 
     /// <summary>The schedules that were paused or deleted.</summary>
@@ -75,6 +85,14 @@ internal sealed record RestoreFile
         file is null
             ? "no file"
             : $"file {Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(file, Json)))[..16]}";
+
+    /// <summary>Returns why the file cannot show what a backup has lost, or null.</summary>
+    public string? GapAfter(DateTimeOffset backupActivity) =>
+        LastActivity <= backupActivity
+            ? "The file has no work that is later than this database's. If `restore save` ran after the backup was restored, the lost period is unknown."
+        : LastOmitted > backupActivity
+            ? "The file omits work that the backup lacks. Run `restore save` on the old database again, without --since."
+        : null;
 
     public string ToJson() => JsonSerializer.Serialize(this, Json);
 }

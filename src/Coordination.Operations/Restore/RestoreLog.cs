@@ -15,6 +15,8 @@ internal sealed class RestoreLog(IReadOnlyList<RestoreLog.Entry> entries)
     /// <summary>The restore's own stop; null if no restore is in progress.</summary>
     public Guid? StopId => entries.LastOrDefault(entry => entry.Kind == Begin)?.After?.GetGuid();
 
+    public DateTimeOffset? BegunAt => entries is [var first, ..] ? first.At : null;
+
     /// <summary>The name of the file with which the latest <c>restore begin</c> completed.</summary>
     public string? Applied => entries.LastOrDefault(entry => entry.Kind is Begin or Apply) is { Kind: Apply } last ? last.Target : null;
 
@@ -39,7 +41,7 @@ internal sealed class RestoreLog(IReadOnlyList<RestoreLog.Entry> entries)
         return new(
             await units.QueryAsync(
                 $"""
-                SELECT kind, target, run_id, reason, after FROM coordination.monitor_audit WHERE outcome = 'done' AND kind {kinds:in}
+                SELECT kind, target, run_id, reason, after, at FROM coordination.monitor_audit WHERE outcome = 'done' AND kind {kinds:in}
                   AND id >= (SELECT min(id) FROM coordination.monitor_audit WHERE kind = {Begin}
                     AND id > (SELECT COALESCE(max(id), 0) FROM coordination.monitor_audit WHERE kind = {Finish} AND outcome = 'done'))
                 ORDER BY id
@@ -49,12 +51,13 @@ internal sealed class RestoreLog(IReadOnlyList<RestoreLog.Entry> entries)
                     row.Text("target"),
                     row.IdOrNull("run_id"),
                     row.TextOrNull("reason"),
-                    row.JsonOrNull("after")
+                    row.JsonOrNull("after"),
+                    row.Time("at")
                 ),
                 ct
             )
         );
     }
 
-    internal sealed record Entry(string Kind, string Target, Guid? RunId, string? Note, JsonElement? After);
+    internal sealed record Entry(string Kind, string Target, Guid? RunId, string? Note, JsonElement? After, DateTimeOffset At);
 }

@@ -19,11 +19,16 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
             """,
             ct
         );
+        var now = (await units.QueryAsync($"SELECT {Sql.Now} AS at", row => row.Time("at"), ct))[0];
         return new()
         {
             Format = RestoreFile.CurrentFormat,
             Installation = await InstallationAsync(ct),
             Since = since,
+            SavedAt = now,
+            LastActivity = await LastActivityAsync(before: null, ct),
+            LastOmitted = await LastActivityAsync(start, ct),
+            Conversations = await IdsAsync($"SELECT id FROM coordination.conversation", ct),
             Stops = await StopsAsync(ct),
             PausedSchedules = await IdsAsync($"SELECT id FROM coordination.schedule WHERE paused OR deleted_at IS NOT NULL", ct),
             Cancelled = cancelled,
@@ -69,7 +74,7 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
         var known = (await EffectsAsync($"run_id {acted:in}", ct)).Select(effect => (effect.RunId, effect.Key)).ToHashSet();
         var rules = new RepeatRules(file, isRunning, cancelled, (await CompensatedAsync(ct)).ToHashSet());
         return new(
-            file.Since,
+            file.GapAfter(await LastActivityAsync((await RestoreLog.ReadAsync(units, ct)).BegunAt, ct)),
             [.. file.Effects.Where(effect => !known.Contains((effect.RunId, effect.Key))).Select(rules.Judge)],
             [.. file.Runs.Where(run => !isRunning.ContainsKey(run.Id)).Select(rules.Judge)],
             [
@@ -97,6 +102,18 @@ internal sealed class RestoreReads(IUnitOfWorkFactory units)
         );
 
     public Task<IReadOnlyList<Guid>> IdsAsync(Sql query, CancellationToken ct) => units.QueryAsync(query, row => row.Id("id"), ct);
+
+    /// <summary>Reads only records that never change, so the steps of a restore leave the result for an earlier time as it is.</summary>
+    private async Task<DateTimeOffset> LastActivityAsync(DateTimeOffset? before, CancellationToken ct)
+    {
+        Sql latest = $"""
+            SELECT max(at) AS at FROM (
+              SELECT at FROM coordination.run_history UNION ALL SELECT at FROM coordination.effect_journal
+              UNION ALL SELECT set_at FROM coordination.fleet_stop UNION ALL SELECT erased_at FROM coordination.erasure) AS activity
+            {Sql.If(before is not null, $"WHERE at < {before}")}
+            """;
+        return (await units.QueryAsync(latest, row => row.TimeOrNull("at"), ct))[0] ?? DateTimeOffset.UnixEpoch;
+    }
 
     private Task<IReadOnlyList<SavedStep>> CompensatedAsync(CancellationToken ct) =>
         units.QueryAsync(

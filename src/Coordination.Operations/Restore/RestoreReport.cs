@@ -10,9 +10,9 @@ internal sealed record RestoreReport(
     LostPeriod? Lost
 );
 
-/// <summary>What the old database had and the restored one lacks.</summary>
+/// <summary>What the old database had and the restored one lacks. <c>Gap</c> says why the lists may be incomplete.</summary>
 internal sealed record LostPeriod(
-    DateTimeOffset? Since,
+    string? Gap,
     IReadOnlyList<LostEffect> Effects,
     IReadOnlyList<LostRun> Runs,
     IReadOnlyList<LostBudget> Budgets,
@@ -22,6 +22,9 @@ internal sealed record LostPeriod(
 /// <summary>An effect, and whether a worker calls its target again: <c>yes</c>, <c>no</c> or <c>if resubmitted</c>.</summary>
 internal sealed record LostEffect(SavedEffect Effect, string CalledAgain)
 {
+    /// <summary>The restored run that causes the call. The effect's own run may be a child run that the backup lacks.</summary>
+    public Guid? CausedBy { get; init; }
+
     public bool HappensTwice => CalledAgain == "yes" && Effect.Class is not ("idempotent" or "keyed");
 }
 

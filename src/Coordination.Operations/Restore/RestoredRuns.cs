@@ -27,20 +27,37 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
         );
         // The entry makes the restore wait for a submission also while it is in the broker.
         foreach (var id in queued.Where(audited.Add))
-            await audit.WriteAsync(Cancellation(id), ct);
+            await audit.WriteAsync(Cancellation(id, viewer), ct);
         foreach (var (id, tenant) in (await RunningAsync(unwanted, ct)).Where(run => sentCancellations.Add(run.Id)))
         {
             await using var work = units.Create(alone: true);
             commands.Cancel(work, id, tenant, viewer.Name, RestoreLog.Reason, force: true, urgent: true);
             if (audited.Add(id))
-                work.Execute(audit.Line(Cancellation(id)));
+                work.Execute(audit.Line(Cancellation(id, viewer)));
             await work.CommitAsync(ct);
         }
         foreach (var (attempt, wasExecuted) in (await ObsoleteAsync(file, ct)).Where(one => sentResults.Add(one.Attempt)))
             await SkipAsync(attempt, wasExecuted, viewer, ct);
+    }
 
-        AuditEntry Cancellation(Guid id) =>
-            new(viewer, OperationKind.RunCancel, $"run {id}", id, "done", RestoreLog.Reason, "cancellation requested");
+    /// <summary>Deletes the conversations that were deleted in the lost period. <see cref="SendAsync"/> then cancels their open turns.</summary>
+    public async Task DeleteConversationsAsync(RestoreFile file, Viewer viewer, CancellationToken ct)
+    {
+        var restored = await reads.IdsAsync(
+            $"SELECT id FROM coordination.conversation WHERE active_at < {file.SavedAt.ToUniversalTime()}",
+            ct
+        );
+        foreach (var id in restored.Except(file.Conversations))
+        {
+            Sql turns = $"FROM coordination.conversation_turn WHERE conversation_id = {id}";
+            var open = await reads.IdsAsync($"SELECT run_id AS id {turns} AND status = 'open' AND admitted", ct);
+            await using var work = units.Create(alone: true);
+            foreach (var run in open)
+                work.Execute(audit.Line(Cancellation(run, viewer)));
+            work.Execute($"DELETE FROM coordination.conversation WHERE id = {id}");
+            work.Execute($"DELETE {turns}");
+            await work.CommitAsync(ct);
+        }
     }
 
     /// <summary>Says what no host has handled yet. The queries follow the order of a run's life, so a run cannot pass between them unnoticed.</summary>
@@ -77,6 +94,9 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
             await work.CommitAsync(ct);
         }
     }
+
+    private static AuditEntry Cancellation(Guid id, Viewer viewer) =>
+        new(viewer, OperationKind.RunCancel, $"run {id}", id, "done", RestoreLog.Reason, "cancellation requested");
 
     private static HashSet<Guid> Ended(RestoreFile? file) => [.. file?.Ended ?? [], .. file?.Erasures.Runs ?? []];
 

@@ -127,6 +127,35 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         (await TypeAsync("restore begin -", ExitCode.Usage)).Error.ShouldContain("incomplete at line");
     }
 
+    [Fact]
+    public async Task A_file_that_misses_the_lost_period_is_no_proof_and_a_deleted_conversation_stays_deleted()
+    {
+        var contract = new Contracts.AgentContract<Order, string>("clerk");
+        await StartAsync();
+        foreach (var key in new[] { "kept", "deleted" })
+            await EndsAsync(await Runs.Conversation(contract, key).SendAsync(new("greet", key), "1", null, Cancel), "completed");
+        await StopAsync();
+        var backup = await CopyAsync();
+        await StartAsync();
+        await Runs.Conversation(contract, "deleted").DeleteAsync(Cancel);
+        await EndsAsync(await OrderAsync("Paul"), "completed");
+        await StopAsync();
+        var tooShort = (await TypeAsync("restore save --since 1ms")).Out;
+        database = backup;
+        var tooLate = (await TypeAsync("restore save")).Out;
+
+        foreach (var (file, cause) in new[] { (tooLate, "no work that is later"), (tooShort, "without --since") })
+        {
+            saved = file;
+            (await TypeAsync("restore begin -")).Out.ShouldContain(cause);
+            (await TypeAsync("restore finish - --timeout 1s", ExitCode.Failed)).Error.ShouldContain(cause);
+        }
+
+        await StartAsync();
+        (await Runs.Conversation(contract, "kept").GetTurnsAsync(cancellationToken: Cancel)).ShouldHaveSingleItem();
+        (await Runs.Conversation(contract, "deleted").GetTurnsAsync(cancellationToken: Cancel)).ShouldBeEmpty();
+    }
+
     protected abstract string TokenColumn { get; }
 
     protected abstract Task<string> CreateAsync();
