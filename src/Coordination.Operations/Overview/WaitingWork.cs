@@ -1,5 +1,3 @@
-using Coordination.Persistence;
-
 namespace Coordination.Operations;
 
 /// <summary>The steps of an agent type that wait for one reason of <c>coord_v1_waits</c>, and the longest wait among them.</summary>

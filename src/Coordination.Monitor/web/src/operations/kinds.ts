@@ -27,12 +27,7 @@ export const kinds: Record<OperationKind, KindWords> = {
     danger: true,
     reason: true,
   },
-  'record.erase': {
-    verb: 'Erase record',
-    says: 'An erasure cannot be undone.',
-    danger: true,
-    reason: true,
-  },
+  'record.erase': { verb: 'Erase record', says: 'An erasure cannot be undone.', danger: true, reason: true },
   'effect.resolve': {
     verb: 'Resolve effect',
     says: 'The outcome of this effect is unknown. Your answer is recorded as its outcome, and the run continues from it.',

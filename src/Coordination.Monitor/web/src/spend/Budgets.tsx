@@ -19,7 +19,7 @@ const usedText = (budget: BudgetView): string =>
     .filter(Boolean)
     .join(', ') || 'a suspected loop'
 
-const shareOf = (spent: number, limit: number | null): number => (limit === null ? 0 : spent >= limit ? 1 : spent / limit)
+const shareOf = (spent: number, limit: number | null): number => (typeof limit !== 'number' ? 0 : spent >= limit ? 1 : spent / limit)
 
 /** The bar shows the limit that is nearer. */
 const Used = ({ budget }: { budget: BudgetView }) => {
