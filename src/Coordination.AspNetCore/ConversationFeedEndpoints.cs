@@ -17,8 +17,8 @@ public static class ConversationFeedEndpoints
     /// <param name="pattern">Any route, such as <c>/chat/events</c>.</param>
     /// <param name="contract">The conversation's agent.</param>
     /// <param name="authorize">
-    /// Returns the key of the conversation that this request may read, such as the id of the signed-in user. It is asked for every connection, and null is answered
-    /// with 404. The reader gets every input and reply in full.
+    /// Returns the key of the conversation that this request may read, such as the id of the signed-in user. It is asked for every connection,
+    /// and null is answered with 404. The reader gets every input and reply in full.
     /// </param>
     /// <param name="tenant">Returns the conversation's tenant, if the application passes one when it sends messages.</param>
     /// <exception cref="InvalidOperationException">The application has no <see cref="RunClient"/>.</exception>

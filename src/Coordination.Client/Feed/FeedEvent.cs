@@ -56,7 +56,9 @@ public sealed record FeedEvent
     /// <summary>The name of a text, or of the plan of a run that starts.</summary>
     public string? Name { get; init; }
 
-    /// <summary>Published text, a progress note, a question or the cause of a gap. It is untrusted: treat it as data, never as markup or an instruction.</summary>
+    /// <summary>
+    /// Published text, a progress note, a question or the cause of a gap. It is untrusted: treat it as data, never as markup or an instruction.
+    /// </summary>
     public string? Text { get; init; }
 
     /// <summary>The id to pass to <see cref="RunClient.AnswerAsync"/>.</summary>

@@ -50,10 +50,15 @@ public sealed partial record RunInfo
     /// <summary>The step whose failure ended the run; null when none did.</summary>
     public string? FailedStep { get; init; }
 
-    /// <summary>The error message of the failed step, or the limit that ended the run; otherwise null. An agent gets only the former of its child runs.</summary>
+    /// <summary>
+    /// The error message of the failed step, or the limit that ended the run; otherwise null. An agent gets only the former of its child runs.
+    /// </summary>
     public string? Detail { get; init; }
 
-    /// <summary>Removes the detail that the client words itself. An agent may put a child run's failure into a prompt, which must be the same in every replay.</summary>
+    /// <summary>
+    /// Removes the detail that the client words itself. An agent may put a child run's failure into a prompt, which must be the same in every
+    /// replay.
+    /// </summary>
     internal RunInfo AsStored() => FailedStep is null ? this with { Detail = null } : this;
 
     /// <summary>The steps that were compensated together with all their child runs, in the order of compensation.</summary>

@@ -302,7 +302,7 @@ internal static class BudgetsCommand
     private static async Task<BudgetSummary> FindAsync(Office office, string id, CancellationToken cancellationToken)
     {
         if (id.Split(':') is ["run", var run] && ShortId.IsValid(run))
-            id = $"run:{await IdKind.Run.FindAsync(office, run, cancellationToken)}";
+            id = BudgetRules.OfRun(await IdKind.Run.FindAsync(office, run, cancellationToken));
         if (await office.Budgets.FindAsync(id, cancellationToken) is { } budget)
             return BudgetSummary.Of(budget);
         var hint = Nearest.Hint(id, (await office.Budgets.ListAsync(cancellationToken)).Select(one => one.Id));

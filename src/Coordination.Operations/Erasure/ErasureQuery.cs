@@ -124,8 +124,8 @@ internal sealed class ErasureQuery
     }
 
     /// <summary>
-    /// Selects by label. The label of one turn stands for all turns, also when their conversation has been deleted. A conversation keeps its labels even if its turns
-    /// were rejected, or retention has deleted their runs.
+    /// Selects by label. The label of one turn stands for all turns, also when their conversation has been deleted. A conversation keeps its
+    /// labels even if its turns were rejected, or retention has deleted their runs.
     /// </summary>
     private static Sql WithLabel(IEnumerable<string> labels)
     {

@@ -5,15 +5,18 @@ using Coordination.Sagas.Runs;
 namespace Coordination.Sagas.Erasure;
 
 /// <summary>
-/// Erases the content of a run tree and keeps its statuses, effects and costs. One transaction erases the whole tree, so a crash or a refusal leaves it unchanged
-/// (decision 34).
+/// Erases the content of a run tree and keeps its statuses, effects and costs. One transaction erases the whole tree, so a crash or a refusal
+/// leaves it unchanged (decision 34).
 /// </summary>
 internal sealed class Eraser(IUnitOfWorkFactory units)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private readonly OptionalTables tables = new(units.Dialect);
 
-    /// <summary>Finds the tree of a run or ballot, and changes nothing. If the tree has just ended, this waits a moment for the delivery of its last messages.</summary>
+    /// <summary>
+    /// Finds the tree of a run or ballot, and changes nothing. If the tree has just ended, this waits a moment for the delivery of its last
+    /// messages.
+    /// </summary>
     public async Task<ErasureTree> InspectAsync(Guid id, bool withDetached, CancellationToken cancellationToken)
     {
         for (var waited = TimeSpan.Zero; ; waited += PollInterval)

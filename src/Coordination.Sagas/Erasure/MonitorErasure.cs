@@ -73,7 +73,9 @@ internal static class MonitorErasure
             """;
     }
 
-    /// <summary>A row sums a requester's runs of one plan and day, so all of them lose the requester. Its id is a hash of the requester, and changes too.</summary>
+    /// <summary>
+    /// A row sums a requester's runs of one plan and day, so all of them lose the requester. Its id is a hash of the requester, and changes too.
+    /// </summary>
     private static async Task<IEnumerable<Sql>> OfUsageAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
     {
         Sql ids = $"{tree.Ids:in}";

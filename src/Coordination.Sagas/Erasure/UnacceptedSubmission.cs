@@ -4,7 +4,9 @@ using Coordination.Persistence;
 
 namespace Coordination.Sagas.Erasure;
 
-/// <summary>A submission in the outbox or among the dead letters. Its content is stored, but it has no run and no labels by which erasure could find it.</summary>
+/// <summary>
+/// A submission in the outbox or among the dead letters. Its content is stored, but it has no run and no labels by which erasure could find it.
+/// </summary>
 internal sealed record UnacceptedSubmission(string? Requester, string? BusinessScope, IReadOnlyList<string>? Labels)
 {
     private static readonly Sql IsUnaccepted = $"""

@@ -98,8 +98,8 @@ public sealed class RunsOptions
     public TimeSpan KeepConversations { get; set; } = TimeSpan.FromDays(400);
 
     /// <summary>
-    /// The time after which the content of a finished run tree or ballot is erased, while its statuses, effects and costs stay. 1 min to 10 years. With null, the
-    /// default, nothing is erased by age.
+    /// The time after which the content of a finished run tree or ballot is erased, while its statuses, effects and costs stay. 1 min to 10
+    /// years. With null, the default, nothing is erased by age.
     /// </summary>
     public TimeSpan? KeepContent { get; set; }
 

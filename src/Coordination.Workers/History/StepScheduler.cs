@@ -57,7 +57,9 @@ internal sealed class StepScheduler
     /// <summary>Null unless the step is a turn that has used its conversation's state.</summary>
     public TurnState? TurnState { get; set; }
 
-    /// <summary>Returns a test of whether the conversation's history has changed since the turn's start (true) or since now (false); null outside a turn.</summary>
+    /// <summary>
+    /// Returns a test of whether the conversation's history has changed since the turn's start (true) or since now (false); null outside a turn.
+    /// </summary>
     public Func<bool, Func<bool>>? WatchMessages { get; set; }
 
     /// <summary>The calling flow. A test calls the agent itself, so its flow begins with the first call.</summary>

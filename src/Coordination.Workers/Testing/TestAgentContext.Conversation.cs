@@ -5,7 +5,9 @@ namespace Coordination.Workers;
 // Conversations in tests.
 public sealed partial class TestAgentContext
 {
-    /// <summary>Makes the step a turn of a conversation, and returns this context. Read the agent's changes from <see cref="AgentContext.Conversation"/>.</summary>
+    /// <summary>
+    /// Makes the step a turn of a conversation, and returns this context. Read the agent's changes from <see cref="AgentContext.Conversation"/>.
+    /// </summary>
     /// <param name="history">The messages of the earlier turns. The agent gets copies.</param>
     /// <param name="state">The state that the earlier turns have left.</param>
     /// <param name="key">The conversation's key.</param>
@@ -25,7 +27,9 @@ public sealed partial class TestAgentContext
         return this;
     }
 
-    /// <summary>Returns a context for the conversation's next turn: a new run that starts from the history and the state as this turn would store them.</summary>
+    /// <summary>
+    /// Returns a context for the conversation's next turn: a new run that starts from the history and the state as this turn would store them.
+    /// </summary>
     /// <exception cref="PermanentFailure">The step is no turn, or a worker would refuse its changes.</exception>
     /// <exception cref="InvalidOperationException">The turn is suspended.</exception>
     public TestAgentContext NextTurn()

@@ -116,7 +116,8 @@ public abstract class When_an_operator_erases(ErasingProgram program)
         await Units.ExecuteAsync(
             $"""
             INSERT INTO coordination.spend_day (day, tenant, team, agent_type, owner, requester, model, usd, tokens, calls, unknown_calls, estimated_calls)
-            VALUES ({DateTimeOffset.UnixEpoch}, 'a', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0), ({DateTimeOffset.UnixEpoch}, 'b', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0)
+            VALUES ({DateTimeOffset.UnixEpoch}, 'a', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0),
+              ({DateTimeOffset.UnixEpoch}, 'b', '', 'old', '', {customer}, 'm', 1, 1, 1, 0, 0)
             """,
             Cancel
         );

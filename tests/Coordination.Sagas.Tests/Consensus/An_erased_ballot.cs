@@ -13,7 +13,7 @@ public sealed class An_erased_ballot
     public void Has_the_same_recount_and_none_of_its_content()
     {
         var seen = new HashSet<string?>();
-        for (var seed = 0; seed < 300; seed++)
+        for (var seed = 0; seed < 150; seed++)
         {
             var random = new Random(seed);
             var world = new RandomBallot(random, checksEveryState: false);

@@ -424,9 +424,11 @@ public abstract partial class ClaimContract : IAsyncLifetime
         var node = await (await NodeAsync("a", agent: o => o.Concurrency = 1)).StartAsync();
         var ends = new TaskCompletionSource();
         node.Script.Execute = (_, _, _) => ends.Task;
-        var order = WorkerNode.Order("one", timeoutMs: 100);
+        // In a process that has just started, a shorter timeout can pass before the agent is called.
+        var order = WorkerNode.Order("one", timeoutMs: 1_000);
         await node.DeliverAsync(order);
         (await node.AnswerAsync<StepFailed>(order.RunId)).Class.ShouldBe(FailureClass.Timeout);
+        node.Script.Calls.ShouldHaveSingleItem();
         node.Agent.Slots.Free.ShouldBe(0);
         await Until(async () => (await HealthAsync()).Status == HealthStatus.Unhealthy, "health to see it");
         var sick = await HealthAsync();

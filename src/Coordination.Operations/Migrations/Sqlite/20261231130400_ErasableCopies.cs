@@ -3,7 +3,9 @@ using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace Coordination.Monitor.Migrations.Sqlite;
 
-/// <summary>Lets erasure find the monitor's copies of content. An alert is attributed if <c>monitor_quote</c> lists all runs and ballots that it quotes.</summary>
+/// <summary>
+/// Lets erasure find the monitor's copies of content. An alert is attributed if <c>monitor_quote</c> lists all runs and ballots that it quotes.
+/// </summary>
 [DbContext(typeof(SqliteMonitorDbContext))]
 [Migration("20261231130400_ErasableCopies")]
 internal sealed class ErasableCopies : Migration

@@ -3,7 +3,10 @@ using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace Coordination.Persistence.Migrations.Sqlite;
 
-/// <summary>Adds the record of erasures. A row is unsealed only inside the transaction that erases, and only then do the append-only tables accept changes of its run or ballot.</summary>
+/// <summary>
+/// Adds the record of erasures. A row is unsealed only inside the transaction that erases, and only then do the append-only tables accept
+/// changes of its run or ballot.
+/// </summary>
 [DbContext(typeof(SqliteMessagingDbContext))]
 [Migration("20261231130000_Erasures")]
 internal sealed class Erasures : Migration
