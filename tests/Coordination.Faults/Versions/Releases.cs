@@ -10,5 +10,6 @@ public static class Releases
             ["0.1.0"] = "17a4cd51f1bb35c8117c132c411b48a60fb4a16c",
             ["0.2.0"] = "9a96c4de66cc39551bbb6611f90ef47d0a5b9872",
             ["0.3.205"] = "ed37d79e55c478a957e40ba3b649a08e6363ee40",
+            ["0.4.195"] = "2a51feb6a60c87e96a874f09ce43ee0fcd37e60f",
         };
 }
