@@ -149,7 +149,7 @@ public sealed class Effects_in_doubt
         });
         builder.Services.AddAgent<MailAgent>("mail");
         var host = builder.Build();
-        await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
+        await host.Services.MigrateFromTemplateAsync(ct);
         await host.StartAsync(ct);
         return host;
     }

@@ -146,7 +146,7 @@ internal sealed class Embedded : IAsyncDisposable
         });
         more?.Invoke(builder.Services);
         host = builder.Build();
-        await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await host.Services.MigrateFromTemplateAsync();
         await host.StartAsync();
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Reflection;
 using Microsoft.EntityFrameworkCore;
@@ -12,22 +13,25 @@ internal sealed record SchemaModule(string Name, Func<StoreDatabase, ModuleDbCon
 {
     public const string Messaging = "messaging";
 
+    private static readonly ConcurrentDictionary<Type, IReadOnlyList<string>> MigrationsOfContexts = new();
+
     public static string HistoryTable(string module) => $"__migrations_{module}";
 
     /// <summary>The migrations this program knows, in order. EF Core tells the same, but builds the module's model for it.</summary>
-    public IReadOnlyList<string> MigrationsFor(StoreDatabase database)
-    {
-        var context = ContextOf(database);
-        return
+    public IReadOnlyList<string> MigrationsFor(StoreDatabase database) =>
+        MigrationsOfContexts.GetOrAdd(ContextOf(database), FindMigrations);
+
+    private static IReadOnlyList<string> FindMigrations(Type context) =>
         [
             .. context
                 .Assembly.GetTypes()
-                .Where(type => type.GetCustomAttribute<DbContextAttribute>()?.ContextType == context)
+                .Where(type =>
+                    type.IsSubclassOf(typeof(Migration)) && type.GetCustomAttribute<DbContextAttribute>()?.ContextType == context
+                )
                 .Select(type => type.GetCustomAttribute<MigrationAttribute>()?.Id)
                 .OfType<string>()
                 .Order(StringComparer.Ordinal),
         ];
-    }
 
     /// <summary>Returns the SQL that applies all migrations to an empty database, or null if the module has no such script.</summary>
     public string? StatementsFor(StoreDatabase database)

@@ -51,7 +51,7 @@ internal sealed class BallotDesk : IAsyncDisposable
         builder.Services.AddRunClient();
         more?.Invoke(builder);
         var built = builder.Build();
-        await built.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
         await Eventually.Until(() => sender.IsReady, Soon, "the bus to be ready");

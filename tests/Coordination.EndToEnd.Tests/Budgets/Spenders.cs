@@ -59,7 +59,7 @@ internal sealed class Spenders : IAsyncDisposable
         for (var i = 0; i < 5; i++)
             builder.Services.AddAgent<Spender>($"a{i}");
         fleet.host = builder.Build();
-        await fleet.Get<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
+        await fleet.Get<IServiceProvider>().MigrateFromTemplateAsync(Token);
         await fleet.host.StartAsync(Token);
         return fleet;
     }

@@ -51,7 +51,7 @@ internal sealed class Fleet : IAsyncDisposable
                     runs?.Invoke(options);
                 })
         );
-        await runsHost.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
+        await runsHost.Services.MigrateFromTemplateAsync(ct);
         await runsHost.StartAsync(ct);
         return new Fleet(amqp, store, runsHost);
     }

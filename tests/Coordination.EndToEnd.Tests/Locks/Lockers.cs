@@ -66,7 +66,7 @@ internal sealed class Lockers : IAsyncDisposable
             builder.Services.AddSingleton(fleet).AddAgent<Locker>("locker").AddAgent<Locker>("narrow", agent => agent.Concurrency = 1);
             builder.Services.AddAgent<Cashier>("cashier");
             fleet.hosts.Add(builder.Build());
-            await fleet.Get<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
+            await fleet.Get<IServiceProvider>().MigrateFromTemplateAsync(Token);
             await fleet.hosts[i].StartAsync(Token);
         }
         return fleet;

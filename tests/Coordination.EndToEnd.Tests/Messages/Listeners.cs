@@ -59,7 +59,7 @@ internal sealed class Listeners : IAsyncDisposable
         builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         configure?.Invoke(builder.Services);
         fleet.host = builder.Build();
-        await fleet.Get<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
+        await fleet.Get<IServiceProvider>().MigrateFromTemplateAsync(Token);
         await (start ? fleet.StartAsync() : Task.CompletedTask);
         return fleet;
     }

@@ -64,7 +64,7 @@ public sealed class In_one_process : IAsyncDisposable
         var shelf = new Keeper.Shelf();
         Keeper.Add(builder.Services, shelf);
         using var host = builder.Build();
-        await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: ct);
+        await host.Services.MigrateFromTemplateAsync(ct);
         await host.StartAsync(ct);
         var (runs, stops) = (host.Services.GetRequiredService<RunClient>(), host.Services.GetRequiredService<StopClient>());
 

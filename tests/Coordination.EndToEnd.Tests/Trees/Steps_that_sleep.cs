@@ -156,7 +156,7 @@ public sealed class Steps_that_sleep : IDisposable
         builder.Services.AddSingleton(effects).AddAgent<Sleeper>("sleeper", agent => agent.Concurrency = 1);
         builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         var host = builder.Build();
-        await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
+        await host.Services.MigrateFromTemplateAsync(Token);
         await host.StartAsync(Token);
         return host;
     }

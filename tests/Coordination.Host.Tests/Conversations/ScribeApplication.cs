@@ -27,7 +27,7 @@ public abstract class ScribeApplication(bool onServers) : IAsyncLifetime
         );
         builder.Services.AddRunClient().AddAgent<Scribe>(Scribe.Contract).AddAgent<Scribe.Sender>("conversation");
         host = builder.Build();
-        await Resolve<SchemaMigrator>().MigrateAsync(cancellationToken: token);
+        await Resolve<IServiceProvider>().MigrateFromTemplateAsync(token);
         await host.StartAsync(token);
     }
 

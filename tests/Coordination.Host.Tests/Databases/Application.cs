@@ -108,7 +108,7 @@ public abstract class Application : IAsyncLifetime
         foreach (var voter in Voters)
             builder.Services.AddVoter<Voter>(voter);
         host = builder.Build();
-        await Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);
+        await Services.MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
         await Eventually.Until(async () => (await Runs.GetAgentTypesAsync(Cancel)).Count == 6, Patience, "the agent types", Cancel);
     }

@@ -27,7 +27,7 @@ public abstract class ErasingProgram : IAsyncLifetime
         builder.Services.AddCoordination(parts => choose(parts).AddRuns());
         builder.Services.AddErasureClient().AddAgent<Clerk>("clerk");
         host = builder.Build();
-        await Get<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);
+        await Get<IServiceProvider>().MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
     }
 

@@ -33,7 +33,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
     {
         var folder = Directory.CreateTempSubdirectory("coordination-erasure-");
         var database = onServers
-            ? await (await TestServers.Postgres(Token)).NewDatabaseAsync(ct: Token)
+            ? await (await TestServers.Postgres(Token)).NewInstallationAsync(Token)
             : Path.Combine(folder.FullName, "insurer.db");
         var broker = onServers ? await (await TestServers.Rabbit(Token)).NewVirtualHostAsync(Token) : null;
         var builder = WebApplication.CreateSlimBuilder();
@@ -57,7 +57,7 @@ internal sealed class Insurer(WebApplication app, DbConnection connection, Direc
         builder.Services.AddCoordinationMonitor(monitor => monitor.AllowAnonymous([.. MonitorRoles.All]));
         builder.Services.AddErasureClient();
         var app = builder.Build();
-        await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Token);
+        await app.Services.MigrateFromTemplateAsync(Token);
         await app.StartAsync(Token);
         DbConnection connection = onServers
             ? new NpgsqlConnection(database)

@@ -90,7 +90,7 @@ public abstract class FeedInstallation : IAsyncLifetime
         builder.Services.AddVoter<Partisan>("refund").AddVoter<Partisan>("review").AddVoter<Partisan>("refuse");
         builder.Services.ConfigureWorkers(workers => workers.PollInterval = TimeSpan.FromMilliseconds(50));
         host = builder.Build();
-        await Get<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);
+        await Get<IServiceProvider>().MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
     }
 

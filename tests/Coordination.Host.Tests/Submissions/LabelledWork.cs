@@ -34,7 +34,7 @@ public sealed class LabelledWork : IAsyncLifetime
         foreach (var voter in Voters)
             builder.Services.AddVoter<Voter>(voter);
         host = builder.Build();
-        await Get<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);
+        await Get<IServiceProvider>().MigrateFromTemplateAsync(Cancel);
         await host.StartAsync(Cancel);
     }
 

@@ -17,7 +17,7 @@ internal static class Fleet
     )
     {
         var broker = onServers ? await (await TestServers.Rabbit(CancellationToken.None)).NewVirtualHostAsync() : null;
-        var database = onServers ? await (await TestServers.Postgres(CancellationToken.None)).NewDatabaseAsync() : null;
+        var database = onServers ? await (await TestServers.Postgres(CancellationToken.None)).NewInstallationAsync() : null;
         return await Embedded.StartAsync(
             services =>
                 services

@@ -73,7 +73,7 @@ internal sealed class ActingHost : IAsyncDisposable
         built.UseAuthentication();
         built.UseAuthorization();
         built.MapCoordinationMonitor();
-        await built.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: cancellation);
+        await built.Services.MigrateFromTemplateAsync(cancellation);
         await built.StartAsync(cancellation);
         var host = new ActingHost(built, data);
         await Eventually.Until(

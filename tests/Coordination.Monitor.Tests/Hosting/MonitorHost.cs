@@ -90,7 +90,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         app.UseAuthentication();
         app.UseAuthorization();
         app.MapCoordinationMonitor();
-        await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await app.Services.MigrateFromTemplateAsync();
         await app.StartAsync();
         return new MonitorHost(app, folder);
     }

@@ -32,7 +32,7 @@ public abstract class FeedContract : IAsyncLifetime
         await UseStoreAsync(collection);
         collection.AddMonitorSchema();
         services = collection.BuildServiceProvider();
-        await services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Stop);
+        await services.MigrateFromTemplateAsync(Stop);
     }
 
     public virtual async ValueTask DisposeAsync()
@@ -172,7 +172,7 @@ public sealed class When_what_happens_is_counted : FeedContract
 
     private protected override async Task UseStoreAsync(IServiceCollection services)
     {
-        connection = await (await TestServers.Postgres(Stop)).NewDatabaseAsync(ct: Stop);
+        connection = await (await TestServers.Postgres(Stop)).NewInstallationAsync(Stop);
         pool = PostgresLink.Pool(new PostgresStoreOptions { ConnectionString = connection });
         services.AddPostgresStore(store => store.ConnectionString = connection);
     }

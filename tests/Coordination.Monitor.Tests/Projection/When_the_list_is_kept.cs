@@ -20,7 +20,7 @@ public sealed class When_the_list_is_kept : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var name = await (await TestServers.Postgres(Stop)).NewDatabaseAsync(ct: Stop);
+        var name = await (await TestServers.Postgres(Stop)).NewInstallationAsync(Stop);
         var services = new ServiceCollection();
         services.AddLogging().AddPostgresStore(store => store.ConnectionString = name).AddMonitorSchema();
         await using var provider = services.BuildServiceProvider();

@@ -39,7 +39,7 @@ internal sealed class UsageDatabase : IAsyncDisposable
         else
             collection.AddSqliteStore(store => store.Path = Path.Combine(directory.FullName, "runs.db"));
         var database = new UsageDatabase(collection.AddSingleton<Reads>().AddMonitorSchema().BuildServiceProvider(), directory);
-        await database.services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Stop);
+        await database.services.MigrateFromTemplateAsync(Stop);
         var (_, now) = await FeedState.ReadAsync(new StoreQueries(database.Units), Stop);
         database.Now = DateTimeOffset.FromUnixTimeSeconds(now.ToUnixTimeSeconds());
         return database;

@@ -79,7 +79,7 @@ internal sealed class WorkHost(WebApplication app, string address, DirectoryInfo
         );
         app.UseAuthorization();
         app.MapCoordinationMonitor();
-        await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await app.Services.MigrateFromTemplateAsync();
         await app.StartAsync();
         return new WorkHost(app, app.Urls.First(), folder);
     }

@@ -44,7 +44,7 @@ internal sealed class BallotHost : IAsyncDisposable
         });
         var built = builder.Build();
         voters.Envelopes = built.Services.GetRequiredService<EnvelopeFactory>();
-        await built.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
         await Eventually.Until(() => Task.FromResult(sender.IsReady), Patience, "the bus is ready");

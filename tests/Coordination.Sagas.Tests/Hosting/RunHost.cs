@@ -48,7 +48,7 @@ internal sealed class RunHost : IAsyncDisposable
         });
         var built = builder.Build();
         agent.Envelopes = built.Services.GetRequiredService<EnvelopeFactory>();
-        await built.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         var sender = built.Services.GetRequiredService<IOutboxSender>();
         await Eventually.Until(() => Task.FromResult(sender.IsReady), Patience, "the bus is ready");

@@ -75,7 +75,7 @@ internal sealed class WorkerNode : IAsyncDisposable
 
         more?.Invoke(collection);
         var node = new WorkerNode(collection.BuildServiceProvider(), script);
-        await node.Get<SchemaMigrator>().MigrateAsync();
+        await node.Get<IServiceProvider>().MigrateFromTemplateAsync();
         return node;
     }
 

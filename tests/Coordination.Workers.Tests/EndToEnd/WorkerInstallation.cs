@@ -53,7 +53,7 @@ internal sealed class WorkerInstallation : IAsyncDisposable
             coordination.AddEndpoint(Wire.RegistryEndpoint, (_, endpoint) => endpoint.Consumer(() => new Registry(heard)));
         });
         var built = builder.Build();
-        await built.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
+        await built.Services.MigrateFromTemplateAsync();
         await built.StartAsync();
         // The announcement has come round: bus, outbox and endpoints work.
         await Eventually.Until(
