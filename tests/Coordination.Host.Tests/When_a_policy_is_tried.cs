@@ -96,24 +96,38 @@ public sealed class When_a_policy_is_tried
         typed.Out.ShouldContain("b is recused: counts as an abstention.");
     }
 
+    /// <summary>
+    /// Checks how the command reads and prints a ballot; <c>TallyAgainstReferenceTests</c> checks the rule. The ordinary count has every rule and every outcome,
+    /// as the last assertions check. The extended suite tries ten times as many.
+    /// </summary>
     [Fact]
     public async Task Random_ballots_have_the_outcome_of_the_rule()
     {
-        var random = new Random(2);
+        var seed = TestSeed.First(2);
+        var random = new Random(seed);
+        var (unseenRules, unseenOutcomes) = (
+            ReferencePolicy.Rules.ToHashSet(),
+            Enum.GetValues<Sagas.Consensus.BallotOutcome>().ToHashSet()
+        );
         for (var i = 0; i < TestSize.Of(100, full: 1_000); i++)
         {
             var ballot = RandomBallots.Next(random);
-            var expected = ballot.Decide();
+            var (expected, which) = (ballot.Decide(), $"seed {seed}, ballot {i}");
+            unseenRules.Remove(ballot.Policy.Rule);
+            unseenOutcomes.Remove(expected.Outcome);
 
             var typed = await SimulateAsync(JsonSerializer.Serialize(ballot, Json), "--json");
 
-            typed.ExitCode.ShouldBe(ExitCode.Ok, typed.Error);
-            typed.Json.GetProperty("outcome").GetString().ShouldBe(expected.Outcome.Name());
-            typed.Json.GetProperty("option").GetString().ShouldBe(expected.Option);
-            typed.Json.GetProperty("electorateWeight").GetDouble().ShouldBe(expected.ElectorateWeight);
-            typed.Json.GetProperty("tally").Deserialize<Dictionary<string, double>>().ShouldBe(expected.Tally, ignoreOrder: true);
-            typed.Json.GetProperty("explanation").Deserialize<string[]>().ShouldBe(expected.Explanation);
+            typed.ExitCode.ShouldBe(ExitCode.Ok, $"{which}: {typed.Error}");
+            typed.Json.GetProperty("outcome").GetString().ShouldBe(expected.Outcome.Name(), which);
+            typed.Json.GetProperty("option").GetString().ShouldBe(expected.Option, which);
+            typed.Json.GetProperty("electorateWeight").GetDouble().ShouldBe(expected.ElectorateWeight, which);
+            typed.Json.GetProperty("tally").Deserialize<Dictionary<string, double>>().ShouldBe(expected.Tally, ignoreOrder: true, which);
+            typed.Json.GetProperty("explanation").Deserialize<string[]>().ShouldBe(expected.Explanation, ignoreOrder: false, which);
         }
+
+        unseenRules.ShouldBeEmpty($"seed {seed}");
+        unseenOutcomes.ShouldBeEmpty($"seed {seed}");
     }
 
     [Fact]

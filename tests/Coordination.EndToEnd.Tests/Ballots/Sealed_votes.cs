@@ -24,6 +24,11 @@ namespace Coordination.EndToEnd.Tests.Ballots;
 public sealed class Sealed_votes
 {
     private const string Secret = "quokka-";
+
+    /// <summary>
+    /// All ballots are alike, so one that leaks is enough, and the test checks that it has searched every channel. The ordinary count exceeds the voters'
+    /// 32 slots, so that votes can also wait in a backlog. The extended suite adds load.
+    /// </summary>
     private static readonly int Ballots = TestSize.Of(100, full: 1_000);
 
     /// <summary>Says a word of its own in every place of its answer.</summary>

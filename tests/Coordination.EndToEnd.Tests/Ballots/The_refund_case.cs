@@ -11,6 +11,10 @@ namespace Coordination.EndToEnd.Tests.Ballots;
 [Trait("needs", "servers")]
 public sealed class The_refund_case
 {
+    /// <summary>
+    /// All ballots are alike, and differ only in the order in which their three votes arrive. <c>TallyOrderTests</c> tries every order, so the count here
+    /// only provides concurrency. The extended suite adds load.
+    /// </summary>
     private static readonly int Ballots = TestSize.Of(100, full: 1_000);
 
     private sealed class Refunder : IVoter

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Coordination.AgentFramework;
 using Coordination.Models.Tests.Agents;
+using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
@@ -13,7 +14,12 @@ namespace Coordination.Models.Tests.Differential;
 [Trait("tier", "ci")]
 public sealed class Any_conversation
 {
-    private static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COORDINATION_CONVERSATIONS") ?? "6");
+    /// <summary>These few seeds have every feature of a conversation, as a test below checks. The extended suite tries more combinations of them.</summary>
+    private const int LeastSeeds = 6;
+
+    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_CONVERSATIONS"), out var wanted)
+        ? Math.Max(wanted, LeastSeeds)
+        : LeastSeeds;
 
     public enum Way
     {
@@ -30,11 +36,11 @@ public sealed class Any_conversation
     [Theory, MemberData(nameof(Cases))]
     public async Task Sends_the_same_requests_and_makes_the_same_calls_as_without_the_library(string wire, Way way)
     {
-        foreach (var seed in Enumerable.Range((int)way * 1_000_000, Seeds))
+        foreach (var seed in Enumerable.Range(TestSeed.First(0), Seeds))
         {
-            var conversation = new Conversation(seed, mayBeStructured: way < Way.HostedAgent);
+            var conversation = ConversationOf(way, seed);
             var alone = await HoldAsync(conversation, wire, way, context: null, restarts: null);
-            foreach (var restarts in new[] { null, new Random(seed) })
+            foreach (var restarts in new[] { null, new Random(SeedOf(way, seed)) })
             {
                 var journaled = await HoldAsync(conversation, wire, way, new TestAgentContext(), restarts);
 
@@ -46,6 +52,29 @@ public sealed class Any_conversation
             }
         }
     }
+
+    [Fact]
+    public void Of_the_ordinary_run_has_every_tool_both_kinds_of_invocation_and_every_kind_of_content()
+    {
+        var all = new List<Conversation>();
+        foreach (var way in Enum.GetValues<Way>())
+        {
+            var ofWay = Enumerable.Range(0, LeastSeeds).Select(seed => ConversationOf(way, seed)).ToList();
+            var called = ofWay.SelectMany(conversation => conversation.Items).OfType<ToolCallItem>().Select(call => call.Name);
+            Conversation.Tools(new()).Select(tool => tool.Function.Name).Except(called).ShouldBeEmpty($"{way}");
+            ofWay.DistinctBy(conversation => conversation.IsParallel).Count().ShouldBe(2, $"{way}");
+            all.AddRange(ofWay);
+        }
+
+        var kinds = typeof(ReplyItem).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ReplyItem)));
+        kinds.Except(all.SelectMany(conversation => conversation.Items).Select(item => item.GetType())).ShouldBeEmpty();
+        all.ShouldContain(conversation => conversation.IsStructured);
+    }
+
+    /// <summary>Gives each way its own conversations.</summary>
+    private static int SeedOf(Way way, int seed) => ((int)way * 1_000_000) + seed;
+
+    private static Conversation ConversationOf(Way way, int seed) => new(SeedOf(way, seed), mayBeStructured: way < Way.HostedAgent);
 
     private static async Task<(string[] Requests, string[] Calls, string Result, int Attempts)> HoldAsync(
         Conversation conversation,

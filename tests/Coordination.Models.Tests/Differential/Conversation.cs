@@ -45,6 +45,8 @@ internal sealed class Conversation
 
     public IList<ChatMessage> Prompt { get; }
 
+    public IEnumerable<ReplyItem> Items => turns.SelectMany(turn => turn.Items);
+
     public Reply Answer(ModelRequest request) => turns[request.AssistantTurns];
 
     /// <summary>The tools with their declarations. Each notes its calls, and parallel calls end in varying order.</summary>

@@ -3,17 +3,20 @@ using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
 [Trait("req", "VOTE-14")]
 public sealed class An_erased_ballot
 {
+    /// <summary>The ordinary count reaches every kind of line, as the last assertion checks. The extended suite tries more.</summary>
     [Fact]
+    [Trait("kind", "counterexample")]
     public void Has_the_same_recount_and_none_of_its_content()
     {
         var seen = new HashSet<string?>();
-        for (var seed = 0; seed < 150; seed++)
+        foreach (var seed in Enumerable.Range(TestSeed.First(0), TestSize.Of(150, full: 1_500)))
         {
             var random = new Random(seed);
             var world = new RandomBallot(random, checksEveryState: false);
@@ -36,10 +39,17 @@ public sealed class An_erased_ballot
         }
         string?[] expected =
         [
+            "opened",
+            "vote",
+            "closed",
+            "widened",
             "debate",
+            "extended",
             "arbiter",
             "people",
+            "answer",
             "cancelled",
+            "decided",
             "outcome",
             "VETOED",
             "The vote answers another question than was asked.",

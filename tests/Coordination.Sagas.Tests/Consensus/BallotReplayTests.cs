@@ -73,14 +73,14 @@ public sealed class BallotReplayTests
                 (ballot, place, twice) =>
                 {
                     var lines = ballot.Record.ToList();
-                    var i = place % lines.Count;
+                    // Whoever takes away a vote, an answer or a report that changed nothing else, or repeats what did not count, leaves a history that could have been.
+                    var detectable = Enumerable.Range(0, lines.Count).Where(at => !CouldHaveBeen(lines[at], lines.Count, twice)).ToArray();
+                    var i = detectable[place % detectable.Length];
                     if (twice)
                         lines.Insert(i, lines[i]);
                     else
                         lines.RemoveAt(i);
-                    // Whoever takes away a vote, an answer or a report that changed nothing else, or repeats what did not count, leaves a history that could have been.
-                    if (!CouldHaveBeen(ballot.Record[i], ballot.Record.Count, twice))
-                        BallotAudit.Faults(Records.Forged(lines)).ShouldNotBeEmpty();
+                    BallotAudit.Faults(Records.Forged(lines)).ShouldNotBeEmpty();
                 },
                 iter: Iterations,
                 print: t => $"{t.Item2}, {t.Item3}: {string.Join(' ', t.Item1.Record.Select(line => line.Kind))}"

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Sagas.Consensus;
 using Coordination.Sagas.Tests.Consensus.Reference;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Consensus;
 
@@ -50,23 +51,24 @@ public sealed class TallyAgainstReferenceTests(ITestOutputHelper output)
     [Fact]
     public void Random_ballots_have_the_outcome_of_the_reference()
     {
-        // The long form has what VOTE-02 asks for.
-        var iterations = Environment.GetEnvironmentVariable("COORDINATION_PROPERTY_ITERATIONS") is null ? Required / 5 : Required;
-        var random = new Random(20_261_127);
+        // The extended suite has what VOTE-02 asks for.
+        var iterations = TestSize.Of(Required / 5, full: Required);
+        var seed = TestSeed.First(20_261_127);
+        var random = new Random(seed);
         var (corner, watch) = (0, Stopwatch.StartNew());
         var seen = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (var i = 0; i < iterations; i++)
         {
             var ballot = RandomBallots.Next(random);
-            BallotCheck.Faults(ballot.ToBallot()).ShouldBeEmpty();
+            BallotCheck.Faults(ballot.ToBallot()).ShouldBeEmpty($"seed {seed}, ballot {i}");
             var result = ballot.Decide();
             seen[result.Outcome.Name()] = seen.GetValueOrDefault(result.Outcome.Name()) + 1;
-            ShouldEqual(result, ReferenceTally.DecideByTheWording(ballot), $"ballot {i}", ballot);
+            ShouldEqual(result, ReferenceTally.DecideByTheWording(ballot), $"seed {seed}, ballot {i}", ballot);
             var enumerated = ReferenceTally.Decide(ballot);
             if (IsTheCorner(ballot, result, enumerated))
                 corner++;
             else
-                ShouldEqual(result, enumerated, $"ballot {i}, played out", ballot);
+                ShouldEqual(result, enumerated, $"seed {seed}, ballot {i}, played out", ballot);
         }
         output.WriteLine($"{iterations} ballots in {watch.Elapsed.TotalSeconds:F1} s, {corner} in the corner: {string.Join(", ", seen)}");
         seen.Count.ShouldBe(6, "every outcome occurs");
@@ -92,7 +94,8 @@ public sealed class TallyAgainstReferenceTests(ITestOutputHelper output)
     [Fact]
     public void Weights_of_large_electorates_are_those_of_the_reference()
     {
-        var random = new Random(9);
+        var seed = TestSeed.First(9);
+        var random = new Random(seed);
         for (var i = 0; i < 5_000; i++)
         {
             ReferenceElector[] electorate =
@@ -109,7 +112,7 @@ public sealed class TallyAgainstReferenceTests(ITestOutputHelper output)
             var rho = random.NextDouble();
             var ballot = new ReferenceBallot(new ReferencePolicy("weighted"), ["A", "B"], electorate, []).ToBallot();
 
-            Weights.Of(ballot.Electorate, rho).ShouldBe(ReferenceTally.Weights(electorate, rho), 1e-9, $"electorate {i}");
+            Weights.Of(ballot.Electorate, rho).ShouldBe(ReferenceTally.Weights(electorate, rho), 1e-9, $"seed {seed}, electorate {i}");
         }
     }
 

@@ -12,10 +12,15 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 5, 12, 0, 0, TimeSpan.Zero);
 
+    /// <summary>The ordinary count has every outcome of every rule, as the last assertion checks. The extended suite tries ten times as many.</summary>
     [Fact]
     public void The_same_votes_in_any_order_have_one_outcome()
     {
-        var random = new Random(4);
+        var seed = TestSeed.First(4);
+        var random = new Random(seed);
+        var unseen = ReferencePolicy.Rules.SelectMany(_ => Enum.GetValues<BallotOutcome>(), (rule, outcome) => (rule, outcome)).ToHashSet();
+        // Under unanimity, a dissenting vote splits the ballot.
+        unseen.Remove(("unanimity", BallotOutcome.DissentEscalated));
         var ballots = TestSize.Of(2_000, full: 20_000);
         for (var i = 0; i < ballots; i++)
         {
@@ -23,25 +28,30 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
             var ballot = Recorded(RandomBallots.Next(random), at: _ => Noon.AddSeconds(random.Next(3)));
             var (asked, votes) = (ballot.ToBallot(), ballot.ToVotes());
             var expected = Tally.Decide(asked, votes);
+            unseen.Remove((ballot.Policy.Rule, expected.Outcome));
             for (var shuffles = 0; shuffles < 4; shuffles++)
             {
                 random.Shuffle(votes);
                 var result = Tally.Decide(asked, votes);
                 (result.Outcome, result.Option, result.ElectorateWeight).ShouldBe(
                     (expected.Outcome, expected.Option, expected.ElectorateWeight),
-                    $"ballot {i}"
+                    $"seed {seed}, ballot {i}"
                 );
-                result.Tally.ShouldBe(expected.Tally, $"ballot {i}");
-                result.Explanation.ShouldBe(expected.Explanation, $"ballot {i}");
+                result.Tally.ShouldBe(expected.Tally, $"seed {seed}, ballot {i}");
+                result.Explanation.ShouldBe(expected.Explanation, $"seed {seed}, ballot {i}");
             }
         }
+        unseen.ShouldBeEmpty($"seed {seed}");
     }
 
+    /// <summary>Each ballot is tried in all 120 orders, and the ordinary count closes early under every rule. The extended suite tries five times as many.</summary>
     [Fact]
     [Trait("req", "VOTE-03")]
     public void Every_prefix_of_every_order_of_five_votes_closes_with_the_outcome_of_the_whole()
     {
-        var random = new Random(5);
+        var seed = TestSeed.First(5);
+        var random = new Random(seed);
+        var neverClosed = ReferencePolicy.Rules.ToHashSet();
         var (ballots, closed) = (0, 0);
         while (ballots < TestSize.Of(60, full: 300))
         {
@@ -54,17 +64,22 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
             foreach (var order in Permutations(voters))
             {
                 var votes = Arrivals(order, said, random);
-                closed += EveryPrefixHolds(ballot, votes, $"ballot {ballots}, {string.Join(' ', order)}");
+                var prefixes = EveryPrefixHolds(ballot, votes, $"seed {seed}, ballot {ballots}, {string.Join(' ', order)}");
+                closed += prefixes;
+                if (prefixes > 0)
+                    neverClosed.Remove(ballot.Policy.Rule);
             }
         }
         output.WriteLine($"{ballots} ballots in 120 orders; {closed} prefixes were not open.");
-        closed.ShouldBeGreaterThan(ballots * 100 / 3);
+        closed.ShouldBeGreaterThan(ballots * 100 / 3, $"seed {seed}");
+        neverClosed.ShouldBeEmpty($"seed {seed}");
     }
 
     [Fact]
     public void What_has_closed_early_stays_so_whatever_else_is_said()
     {
-        var random = new Random(6);
+        var seed = TestSeed.First(6);
+        var random = new Random(seed);
         var closed = 0;
         for (var i = 0; i < 20_000; i++)
         {
@@ -78,10 +93,10 @@ public sealed class TallyOrderTests(ITestOutputHelper output)
                 var others = RandomBallots.Next(random).Votes.Select(v => v with { At = null, Choice = Like(ballot, v.Choice, random) });
                 var later = ballot with { Votes = [.. ballot.Votes, .. others], DeadlinePassed = random.Next(2) == 0 };
                 var result = later.Decide();
-                (result.Outcome, result.Option).ShouldBe((early.Outcome, early.Option), $"ballot {i}");
+                (result.Outcome, result.Option).ShouldBe((early.Outcome, early.Option), $"seed {seed}, ballot {i}");
             }
         }
-        closed.ShouldBeGreaterThan(5_000);
+        closed.ShouldBeGreaterThan(5_000, $"seed {seed}");
     }
 
     [Theory]

@@ -21,7 +21,8 @@ public sealed partial class The_declared_life_cycles
     {
         var untaken = Declaration.OfRuns.Transitions.Concat(OfSteps).ToHashSet();
         var violations = new Dictionary<string, int>();
-        for (var seed = 0; seed < Math.Max(5_000, RunPropertyTests.Iterations); seed++)
+        // The fixed seeds take every transition, which fresh ones might miss by chance.
+        foreach (var seed in Enumerable.Range(0, 5_000).Union(Enumerable.Range(TestSeed.First(0), RunPropertyTests.Iterations)))
         {
             foreach (var (taken, decision) in new RandomRun(seed).Decisions())
             {

@@ -1,4 +1,5 @@
 using Coordination.Sagas.Tests.Runs;
+using Coordination.Testing;
 
 namespace Coordination.Sagas.Tests.Locks;
 
@@ -10,7 +11,7 @@ public sealed class Any_history_of_locks
     public async Task Has_one_holder_at_a_time_ends_every_run_loses_no_update_and_leaves_no_request(bool losesWakeUps)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
-        for (var seed = 0; seed < RunPropertyTests.Iterations / 3; seed++)
+        foreach (var seed in Enumerable.Range(TestSeed.First(0), RunPropertyTests.Iterations / 3))
         {
             var world = new LockWorld(seed, losesWakeUps);
             try
