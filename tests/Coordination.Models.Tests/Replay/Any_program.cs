@@ -1,20 +1,30 @@
 using System.Collections.Concurrent;
+using Coordination.Testing;
 
 namespace Coordination.Models.Tests.Replay;
 
-/// <summary>The law of replay: one uninterrupted execution explains everything that the world saw. COORDINATION_REPLAY_PROGRAMS sets the number of programs.</summary>
+/// <summary>
+/// The law of replay: one uninterrupted execution explains everything that the world saw. COORDINATION_REPLAY_PROGRAMS raises the number of programs.
+/// The six kinds of <see cref="Hops"/> share that number, and most programs are tried in both modes.
+/// </summary>
+/// <remarks>
+/// A seed determines the program, but not the order of its threads: the programs use the thread pool and real delays, because replay must cope with those.
+/// A failure may therefore need several runs to recur. It names a file with the history that led to it.
+/// </remarks>
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
 [Trait("tier", "ci")]
-public sealed class Any_program
+public sealed class Any_program(ITestOutputHelper output)
 {
+    private const int LeastPrograms = 300;
+
     private static readonly int Programs = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_REPLAY_PROGRAMS"), out var wanted)
-        ? wanted
-        : 300;
+        ? Math.Max(wanted, LeastPrograms)
+        : LeastPrograms;
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task That_awaits_only_its_context_ends_as_if_it_had_never_been_interrupted(bool isStrict) =>
-        (await FailuresAsync(percent: 45, seed => new Trial(seed, Hops.None, isStrict), (trial, _) => trial.Holds == 0)).ShouldBeEmpty();
+    public Task That_awaits_only_its_context_ends_as_if_it_had_never_been_interrupted(bool isStrict) =>
+        CheckAsync(share: 46, leastUnheld: 90, seed => new Trial(seed, Hops.None, isStrict), (trial, _) => trial.Holds == 0);
 
     [Fact]
     public async Task That_is_killed_at_the_last_checkpoint_of_a_helper_continues_there_in_every_replay() =>
@@ -25,36 +35,49 @@ public sealed class Any_program
         (await new Trial(156, Hops.None, isStrict: false).RunAsync()).ShouldBeTrue();
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task That_names_its_branches_may_await_anything_outside_races(bool isStrict) =>
-        (await FailuresAsync(percent: 22, seed => new Trial(seed, Hops.Named, isStrict), (trial, _) => trial.Holds == 0)).ShouldBeEmpty();
+    public Task That_names_its_branches_may_await_anything_outside_races(bool isStrict) =>
+        CheckAsync(share: 22, leastUnheld: 90, seed => new Trial(seed, Hops.Named, isStrict), (trial, _) => trial.Holds == 0);
 
+    /// <summary>Holds are rare, unless a delay decides a race: then about 40 % end without one. The minimums leave room for chance among 24 programs.</summary>
     [Theory]
-    [InlineData(Hops.InRaces, true), InlineData(Hops.InRaces, false)]
-    [InlineData(Hops.Unnamed, true), InlineData(Hops.Unnamed, false)]
-    [InlineData(Hops.DecideRaces, true), InlineData(Hops.DecideRaces, false)]
-    public async Task That_the_history_cannot_follow_may_be_held_but_is_never_wrong(Hops hops, bool isStrict) =>
-        (await FailuresAsync(percent: 8, seed => new Trial(seed, hops, isStrict), (_, _) => true)).ShouldBeEmpty();
+    [InlineData(Hops.InRaces, true, 70), InlineData(Hops.InRaces, false, 70)]
+    [InlineData(Hops.Unnamed, true, 70), InlineData(Hops.Unnamed, false, 70)]
+    [InlineData(Hops.DecideRaces, true, 10), InlineData(Hops.DecideRaces, false, 10)]
+    public Task That_the_history_cannot_follow_may_be_held_but_is_never_wrong(Hops hops, bool isStrict, int leastUnheld) =>
+        CheckAsync(share: 8, leastUnheld, seed => new Trial(seed, hops, isStrict), (_, _) => true);
 
     [Fact]
-    public async Task That_throttles_its_branches_is_not_held_by_default() =>
-        (
-            await FailuresAsync(percent: 8, seed => new Trial(seed, Hops.Throttled, isStrict: false), (trial, _) => trial.Holds == 0)
-        ).ShouldBeEmpty();
+    public Task That_throttles_its_branches_is_not_held_by_default() =>
+        CheckAsync(share: 8, leastUnheld: 100, seed => new Trial(seed, Hops.Throttled, isStrict: false), (trial, _) => trial.Holds == 0);
 
     [Theory, InlineData(Change.Input, true), InlineData(Change.Reads, false), InlineData(Change.Arguments, false)]
-    public async Task That_a_deployment_changes_is_held_before_it_acts_and_ends_after_the_rollback(Change change, bool isStrict) =>
-        (await FailuresAsync(percent: 9, seed => new Trial(seed, Hops.None, isStrict, change), (_, hasEnded) => hasEnded)).ShouldBeEmpty();
-
-    private static async Task<string> FailuresAsync(int percent, Func<int, Trial> create, Func<Trial, bool, bool> isAccepted)
+    public async Task That_a_deployment_changes_is_held_before_it_acts_and_ends_after_the_rollback(Change change, bool isStrict)
     {
+        var trials = await CheckAsync(
+            share: 9,
+            leastUnheld: 80,
+            seed => new Trial(seed, Hops.None, isStrict, change),
+            (_, hasEnded) => hasEnded
+        );
+
+        // Programs with a checkpoint or a retry are never changed.
+        ShouldReach(25, trials.Count(trial => trial.HasHeldChange), trials.Length, "were changed and held");
+    }
+
+    /// <summary>Runs a family of programs, and returns their trials.</summary>
+    /// <param name="share">The size of the family, in percent of <see cref="Programs"/>.</param>
+    /// <param name="leastUnheld">The percentage that must end without a hold of unchanged code. Only a program that ends is compared with the reference.</param>
+    /// <param name="create">Creates the trial of a seed.</param>
+    /// <param name="isAccepted">Judges a trial, given whether its program ended.</param>
+    private async Task<Trial[]> CheckAsync(int share, int leastUnheld, Func<int, Trial> create, Func<Trial, bool, bool> isAccepted)
+    {
+        Trial[] trials = [.. Enumerable.Range(TestSeed.First(0), Programs * share / 100).Select(create)];
         var failures = new ConcurrentQueue<string>();
-        await Parallel.ForAsync(
-            0,
-            Programs * percent / 100,
+        await Parallel.ForEachAsync(
+            trials,
             new ParallelOptions { MaxDegreeOfParallelism = 12 },
-            async (seed, _) =>
+            async (trial, _) =>
             {
-                var trial = create(seed);
                 try
                 {
                     (isAccepted(trial, await trial.RunAsync()) || trial.Program.MayBlockSiblings).ShouldBeTrue("the step was held");
@@ -67,6 +90,16 @@ public sealed class Any_program
                 }
             }
         );
-        return string.Concat(failures);
+
+        string.Concat(failures).ShouldBeEmpty();
+        ShouldReach(leastUnheld, trials.Count(trial => trial.Holds == 0), trials.Length, "ended without a hold");
+        return trials;
+    }
+
+    private void ShouldReach(int percent, int count, int total, string what)
+    {
+        var summary = $"{count} of {total} programs from seed {TestSeed.First(0)} {what}";
+        output.WriteLine(summary);
+        count.ShouldBeGreaterThanOrEqualTo(total * percent / 100, summary);
     }
 }

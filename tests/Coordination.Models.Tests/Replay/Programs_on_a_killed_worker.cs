@@ -10,6 +10,9 @@ public sealed class Programs_on_a_killed_worker
 {
     private const int Kills = 3;
     private const int ActsPerKill = 30;
+
+    /// <summary>A program that may block its sibling branches is allowed to be held.</summary>
+    private const int LeastCompleted = ProgramWorker.Programs - 2;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -32,6 +35,9 @@ public sealed class Programs_on_a_killed_worker
         await DriveAsync(worker, host.Runs, samples);
 
         await Assert.AllAsync(samples, sample => sample.CheckAsync(worker));
+        samples
+            .Count(sample => sample.HasCompleted)
+            .ShouldBeGreaterThanOrEqualTo(LeastCompleted, string.Join('\n', samples.AsEnumerable()));
         Directory.Delete(worker.Folder, recursive: true);
     }
 
@@ -84,6 +90,8 @@ public sealed class Programs_on_a_killed_worker
         private string? hold;
 
         public bool IsOver => hold is not null || run is { IsTerminal: true };
+
+        public bool HasCompleted => hold is null && run is { Status: "completed" };
 
         public async Task<bool> HasEndedAsync() => (run = await host.Runs.GetAsync(id, Token)) is { IsTerminal: true };
 

@@ -35,6 +35,9 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
     /// <summary>How often the unchanged program was held.</summary>
     public int Holds { get; private set; }
 
+    /// <summary>Whether an execution had the changed code, and was held.</summary>
+    public bool HasHeldChange { get; private set; }
+
     /// <summary>Returns whether the program ended, as opposed to staying held.</summary>
     public async Task<bool> RunAsync()
     {
@@ -81,9 +84,9 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
                 $"{epoch}: {(execution.HasCrashed ? "crash" : (end as InputRequiredException)?.Question.Split('\n')[0] ?? end?.Message)}"
             );
             if (isMutated)
-                (mayMutate, isHeld) =
+                (mayMutate, isHeld, HasHeldChange) =
                     isHeld && world.Acts.Count() == acts
-                        ? (false, false)
+                        ? (false, false, true)
                         : throw new InvalidOperationException("Changed code was not held before it acted.");
             else if (!execution.HasCrashed && !isHeld)
                 Resume(end!);
@@ -103,7 +106,7 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
             file,
             [.. log, .. history.Select(record => $"{record.Epoch} {Encoding.UTF8.GetString(record.Result!)}")]
         );
-        return $"{hops} {seed}, strict {isStrict}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
+        return $"{hops}, seed {seed}, strict {isStrict}: {program}\n  {log.LastOrDefault(line => line.Contains("differs")) ?? log.LastOrDefault()}\n  {file}";
     }
 
     /// <summary>Begins the program with the calls that the change affects, so that it always leaves evidence.</summary>
