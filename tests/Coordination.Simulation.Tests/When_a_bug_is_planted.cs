@@ -12,18 +12,23 @@ public sealed class When_a_bug_is_planted
     private static readonly string[] Sample = [.. Bugs.All.Keys.Except(Rare).Where((_, index) => index % 4 == 0)];
 
     [Fact]
-    public Task It_is_found() => ShouldBeFoundAsync(Sample);
+    public Task It_is_found() => ShouldBeFoundAsync(Sample, When_everything_fails.LeastSeeds);
 
     [Fact]
     [Trait("long", "simulation")]
-    public Task It_is_found_although_few_seeds_show_it() => ShouldBeFoundAsync([.. Bugs.All.Keys.Except(Sample)]);
+    public Task It_is_found_although_few_seeds_show_it() => ShouldBeFoundAsync([.. Bugs.All.Keys.Except(Sample)], seeds: 1_000);
 
-    private static async Task ShouldBeFoundAsync(string[] bugs)
+    private static async Task ShouldBeFoundAsync(string[] bugs, int seeds)
     {
         // One process for all of them: starting one takes as long as finding most of them.
-        var output = await SimulationProcess.OutputAsync("--bug", string.Join(',', bugs), "--seeds", "1-1000");
+        var output = await SimulationProcess.OutputAsync("--bug", string.Join(',', bugs), "--seeds", $"1-{seeds}");
 
-        bugs.Where(bug => !output.Contains($"\n{bug}: seeds ", StringComparison.Ordinal)).ShouldBeEmpty(output);
-        bugs.Where(bug => output.Contains($"\n{bug}: seeds 1000 violated 0 ", StringComparison.Ordinal)).ShouldBeEmpty(output);
+        var lines = output.Split('\n');
+        bugs.Where(bug =>
+                !lines.Any(line =>
+                    line.StartsWith($"{bug}: seeds ", StringComparison.Ordinal) && line.Contains(" violated 1 ", StringComparison.Ordinal)
+                )
+            )
+            .ShouldBeEmpty(output);
     }
 }

@@ -6,13 +6,16 @@ namespace Coordination.Simulation.Tests;
 /// <summary>
 /// The product's code in virtual time among crashes, lost commits and a broker that drops, repeats and reorders. A violated seed is printed with all its
 /// options; seed and commit reproduce it: <c>DOTNET_PROCESSOR_COUNT=1 Coordination.Simulation --seeds 17 --trace</c>.
-/// SIMULATION_SEEDS sets the number of seeds, SIMULATION_FIRST the first.
+/// SIMULATION_SEEDS raises the number of seeds, and SIMULATION_FIRST sets the first.
 /// </summary>
 [Trait("kind", "counterexample")]
 [Trait("run", "alone")]
 public sealed class When_everything_fails
 {
-    private static readonly int Seeds = Setting("SIMULATION_SEEDS", 2_000);
+    /// <summary>Enough to find the common bugs of <see cref="When_a_bug_is_planted"/>, which uses the same count. The extended suite tries thousands.</summary>
+    internal const int LeastSeeds = 60;
+
+    private static readonly int Seeds = Math.Max(Setting("SIMULATION_SEEDS", LeastSeeds), LeastSeeds);
     private static readonly int First = Setting("SIMULATION_FIRST", 1);
     private static readonly Lazy<Task<SimulationReport>> Traced = new(() => SimulationProcess.RunAsync("--seeds", "1-25", "--trace"));
 
@@ -20,16 +23,14 @@ public sealed class When_everything_fails
     [Trait("req", "OBX-01"), Trait("req", "OBX-02")]
     public async Task No_seed_breaks_an_invariant()
     {
-        // Two processes, one for each half; however slow the machine is, the short form ends after twenty seconds and the long one after fifty minutes.
-        var limit = Environment.GetEnvironmentVariable("SIMULATION_SEEDS") is null ? "20" : "3000";
+        // Two processes, one for each half.
         var half = First + (Seeds / 2);
         var reports = await Task.WhenAll(
-            SimulationProcess.RunAsync("--seeds", $"{First}-{half - 1}", "--seconds", limit),
-            SimulationProcess.RunAsync("--seeds", $"{half}-{First + Seeds - 1}", "--seconds", limit)
+            SimulationProcess.RunAsync("--seeds", $"{First}-{half - 1}"),
+            SimulationProcess.RunAsync("--seeds", $"{half}-{First + Seeds - 1}")
         );
-        TestContext.Current.SendDiagnosticMessage($"{reports.Sum(report => report.Seeds)} seeds from {First}");
         reports.Sum(report => report.Violated).ShouldBe(0, $"commit {Commit}\n{string.Concat(reports.Select(report => report.Output))}");
-        reports.ShouldAllBe(report => report.Seeds > 5);
+        reports.Sum(report => report.Seeds).ShouldBe(Seeds, $"seeds tried from {First}");
     }
 
     [Fact]
