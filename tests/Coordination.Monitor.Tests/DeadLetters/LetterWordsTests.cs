@@ -74,16 +74,19 @@ public sealed class LetterWordsTests
     [Fact]
     public void A_cell_stays_one_cell_and_plain_text_as_it_is() =>
         Gen.String[0, 20]
-            .Sample(text =>
-            {
-                var cell = Spreadsheet.Cell(text);
-                var isQuoted = cell.Length > 0 && cell[0] == '"';
-                var read = isQuoted ? cell[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : cell;
-                if (!isQuoted)
-                    cell.IndexOfAny(['"', ',', '\r', '\n', ';', '\t']).ShouldBe(-1);
-                new[] { text, "'" + text }.ShouldContain(read);
-                (read.Length == 0 ? ' ' : read[0]).ShouldNotBeOneOf('=', '+', '-', '@');
-            });
+            .Sample(
+                text =>
+                {
+                    var cell = Spreadsheet.Cell(text);
+                    var isQuoted = cell.Length > 0 && cell[0] == '"';
+                    var read = isQuoted ? cell[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : cell;
+                    if (!isQuoted)
+                        cell.IndexOfAny(['"', ',', '\r', '\n', ';', '\t']).ShouldBe(-1);
+                    new[] { text, "'" + text }.ShouldContain(read);
+                    (read.Length == 0 ? ' ' : read[0]).ShouldNotBeOneOf('=', '+', '-', '@');
+                },
+                iter: 100
+            );
 
     [Fact]
     public void Secrets_in_headers_are_not_shown_and_ours_are()

@@ -16,7 +16,8 @@ public sealed class DurationBucketsTests
                     var exact = Exact(times, percent);
                     // Half a millisecond is lost to rounding.
                     ((double)DurationBuckets.Percentile(Counted(times), percent)!.Value).ShouldBe(exact, exact * 0.1 + 0.5);
-                }
+                },
+                iter: 100
             );
 
     [Fact]
@@ -27,7 +28,8 @@ public sealed class DurationBucketsTests
                 {
                     var both = new Figures { Worked = Counted(one) }.Add(new Figures { Worked = Counted(other) });
                     both.Worked.ShouldBe(Counted([.. one, .. other]), ignoreOrder: true);
-                }
+                },
+                iter: 100
             );
 
     [Fact]

@@ -82,7 +82,8 @@ public sealed class When_a_query_is_read
                     // Nothing of the text is in the SQL, but for the words of a search's own quotation.
                     sql.ShouldNotContain("'a");
                 }
-            }
+            },
+            iter: 100
         );
 
     [Fact]

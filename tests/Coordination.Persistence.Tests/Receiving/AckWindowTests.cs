@@ -102,7 +102,8 @@ public sealed class An_acknowledgement_window
 
                     Acknowledge(window, broker, done);
                     return broker.Count == 0 && window.Count == 0;
-                }
+                },
+                iter: 100
             );
 
     private static void Acknowledge(AckWindow window, SortedSet<ulong> broker, HashSet<ulong> done)

@@ -13,7 +13,7 @@ public sealed class The_bucket_of_an_id
 
     [Fact]
     public void A_version_7_id_lies_in_the_day_it_was_made() =>
-        Time.Sample(time => InboxBucket.DayOf(Guid.CreateVersion7(time)).ShouldBe(Day(time)));
+        Time.Sample(time => InboxBucket.DayOf(Guid.CreateVersion7(time)).ShouldBe(Day(time)), iter: 100);
 
     [Fact]
     public void A_NewId_lies_in_the_day_it_was_made() =>
@@ -30,7 +30,8 @@ public sealed class The_bucket_of_an_id
                     {
                         InboxBucket.DayOf(guid).ShouldBe(Day(time));
                     }
-                }
+                },
+                iter: 100
             );
 
     [Fact]
@@ -46,13 +47,21 @@ public sealed class The_bucket_of_an_id
     [Fact]
     public void Every_id_has_a_bucket_that_exists_and_days_next_to_each_other_share_none()
     {
-        Gen.Guid.Sample(id => InboxBucket.Of(id).ShouldBeInRange(0, InboxBucket.Days));
+        Gen.Guid.Sample(id => InboxBucket.Of(id).ShouldBeInRange(0, InboxBucket.Days), iter: 100);
         Gen.Long[-100_000, 100_000]
-            .Sample(day =>
-            {
-                Enumerable.Range(0, InboxBucket.Days).Select(i => InboxBucket.OfDay(day + i)).Distinct().Count().ShouldBe(InboxBucket.Days);
-                InboxBucket.OfDay(day + InboxBucket.Days).ShouldBe(InboxBucket.OfDay(day));
-            });
+            .Sample(
+                day =>
+                {
+                    Enumerable
+                        .Range(0, InboxBucket.Days)
+                        .Select(i => InboxBucket.OfDay(day + i))
+                        .Distinct()
+                        .Count()
+                        .ShouldBe(InboxBucket.Days);
+                    InboxBucket.OfDay(day + InboxBucket.Days).ShouldBe(InboxBucket.OfDay(day));
+                },
+                iter: 100
+            );
     }
 
     [Theory]
@@ -75,7 +84,7 @@ public sealed class The_days_of_the_inbox
     [Fact]
     public void A_bucket_is_as_old_as_its_latest_day() =>
         Gen.Select(Today, Gen.Int[0, InboxBucket.Days - 1])
-            .Sample((today, age) => InboxDays.Age(InboxBucket.OfDay(today - age), today).ShouldBe(age));
+            .Sample((today, age) => InboxDays.Age(InboxBucket.OfDay(today - age), today).ShouldBe(age), iter: 100);
 
     [Fact]
     public void Only_days_past_their_time_are_looked_at_and_never_those_in_use() =>
@@ -96,7 +105,8 @@ public sealed class The_days_of_the_inbox
                             TimeSpan.FromDays(age - 1).ShouldBeGreaterThanOrEqualTo(keep);
                         }
                     }
-                }
+                },
+                iter: 100
             );
 
     [Fact]
@@ -113,7 +123,8 @@ public sealed class The_days_of_the_inbox
                         var first = turns.First(today => InboxDays.Past(today, keep).Contains(bucket));
                         (first - day).ShouldBe((long)Math.Ceiling(keep.TotalDays) + 1);
                     }
-                }
+                },
+                iter: 100
             );
 
     [Theory]

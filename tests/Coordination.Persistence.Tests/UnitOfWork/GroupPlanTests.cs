@@ -52,20 +52,23 @@ public sealed class A_plan_of_a_group
         Gen.Int[0, 3]
             .Array[0, 6]
             .Array[1, 6]
-            .Sample(units =>
-            {
-                var statements = units.Select(
-                    (unit, u) => (IReadOnlyList<Statement>)[.. unit.Select((text, i) => Of($"text {text}", (u * 100) + i))]
-                );
-                var plan = GroupPlan.Of(statements.ToList());
-                var flat = plan.SelectMany(step => step).Select(statement => (int)statement.Parameters[0].Value!).ToList();
-                return flat.Count == units.Sum(unit => unit.Length)
-                    && units
-                        .Select((unit, u) => (unit, u))
-                        .All(x => flat.Where(n => n / 100 == x.u).SequenceEqual(Enumerable.Range(x.u * 100, x.unit.Length)))
-                    && plan.All(step => step.Select(s => s.Text).Distinct().Count() == 1)
-                    && plan.All(step => step.Select(s => (int)s.Parameters[0].Value! / 100).Distinct().Count() == step.Count);
-            });
+            .Sample(
+                units =>
+                {
+                    var statements = units.Select(
+                        (unit, u) => (IReadOnlyList<Statement>)[.. unit.Select((text, i) => Of($"text {text}", (u * 100) + i))]
+                    );
+                    var plan = GroupPlan.Of(statements.ToList());
+                    var flat = plan.SelectMany(step => step).Select(statement => (int)statement.Parameters[0].Value!).ToList();
+                    return flat.Count == units.Sum(unit => unit.Length)
+                        && units
+                            .Select((unit, u) => (unit, u))
+                            .All(x => flat.Where(n => n / 100 == x.u).SequenceEqual(Enumerable.Range(x.u * 100, x.unit.Length)))
+                        && plan.All(step => step.Select(s => s.Text).Distinct().Count() == 1)
+                        && plan.All(step => step.Select(s => (int)s.Parameters[0].Value! / 100).Distinct().Count() == step.Count);
+                },
+                iter: 100
+            );
 
     [Theory]
     [InlineData(

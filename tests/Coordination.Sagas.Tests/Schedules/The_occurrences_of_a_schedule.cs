@@ -85,46 +85,52 @@ public sealed class The_occurrences_of_a_schedule
     public void Each_starts_once_or_is_counted_whatever_the_clock_and_the_hosts_do() =>
         Gen.Select(Gen.Int[-90, 200], Gen.Bool)
             .Array[1, 60]
-            .Sample(passes =>
-            {
-                var times = CronTimes.Parse("*/20 1-3 * * *", "Europe/Berlin");
-                var first = new DateTimeOffset(2027, 10, 30, 23, 0, 0, TimeSpan.Zero);
-                var (state, now, latest, started) = (
-                    new ScheduleState { NextAt = first },
-                    first,
-                    DateTimeOffset.MinValue,
-                    new HashSet<DateTimeOffset>()
-                );
-                foreach (var (minutes, isRunning) in passes)
+            .Sample(
+                passes =>
                 {
-                    now = now.AddMinutes(minutes);
-                    latest = now > latest ? now : latest;
-                    (state, var start) = ScheduleRules.Advance(state, Options, times, now, isRunning);
-                    (start is null || started.Add(start.Value)).ShouldBeTrue();
-                }
-                (started.Count + state.Skipped + state.Missed).ShouldBe(times.From(first).TakeWhile(time => time <= latest).Count());
-            });
+                    var times = CronTimes.Parse("*/20 1-3 * * *", "Europe/Berlin");
+                    var first = new DateTimeOffset(2027, 10, 30, 23, 0, 0, TimeSpan.Zero);
+                    var (state, now, latest, started) = (
+                        new ScheduleState { NextAt = first },
+                        first,
+                        DateTimeOffset.MinValue,
+                        new HashSet<DateTimeOffset>()
+                    );
+                    foreach (var (minutes, isRunning) in passes)
+                    {
+                        now = now.AddMinutes(minutes);
+                        latest = now > latest ? now : latest;
+                        (state, var start) = ScheduleRules.Advance(state, Options, times, now, isRunning);
+                        (start is null || started.Add(start.Value)).ShouldBeTrue();
+                    }
+                    (started.Count + state.Skipped + state.Missed).ShouldBe(times.From(first).TakeWhile(time => time <= latest).Count());
+                },
+                iter: 100
+            );
 
     [Fact]
     public void None_starts_twice_through_edits_pauses_and_steps_back_of_the_clock() =>
         Gen.Select(Gen.Int[0, 4], Gen.Int[-20, 40])
             .Array[1, 60]
-            .Sample(events =>
-            {
-                CronTimes[] choices = [Hourly, CronTimes.Parse("*/15 * * * *", "UTC")];
-                var (state, now, times, last) = (AtNoon, Noon, Hourly, DateTimeOffset.MinValue);
-                foreach (var (kind, minutes) in events)
+            .Sample(
+                events =>
                 {
-                    now = now.AddMinutes(minutes);
-                    if (kind < 2)
-                        (state, times) = (ScheduleRules.Retime(state, times, choices[kind], now), choices[kind]);
-                    else if (kind == 2)
-                        state = ScheduleRules.Begin(ScheduleRules.Pause(state, times, now), times, now);
-                    else if (ScheduleRules.Advance(state, Options, times, now, isRunning: false) is var (next, start))
+                    CronTimes[] choices = [Hourly, CronTimes.Parse("*/15 * * * *", "UTC")];
+                    var (state, now, times, last) = (AtNoon, Noon, Hourly, DateTimeOffset.MinValue);
+                    foreach (var (kind, minutes) in events)
                     {
-                        (start is null || start > last).ShouldBeTrue();
-                        (state, last) = (next, start ?? last);
+                        now = now.AddMinutes(minutes);
+                        if (kind < 2)
+                            (state, times) = (ScheduleRules.Retime(state, times, choices[kind], now), choices[kind]);
+                        else if (kind == 2)
+                            state = ScheduleRules.Begin(ScheduleRules.Pause(state, times, now), times, now);
+                        else if (ScheduleRules.Advance(state, Options, times, now, isRunning: false) is var (next, start))
+                        {
+                            (start is null || start > last).ShouldBeTrue();
+                            (state, last) = (next, start ?? last);
+                        }
                     }
-                }
-            });
+                },
+                iter: 100
+            );
 }

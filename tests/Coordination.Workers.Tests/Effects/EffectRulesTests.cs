@@ -67,7 +67,8 @@ public sealed class The_rules_of_effects
                     EffectRules
                         .Next(State(effectClass, EffectStatus.Succeeded) with { ArgsHash = "other" }, Intent(effectClass), canProbe)
                         .ShouldBe(EffectMove.Conflict);
-                }
+                },
+                iter: 100
             );
 
     [Fact, Trait("req", "RTY-04")]
@@ -141,14 +142,17 @@ public sealed class The_rules_of_effects
     [Fact]
     public void The_canonical_form_of_any_JSON_is_the_same_JSON_and_its_own_canonical_form() =>
         Gen.Dictionary(Gen.String[Gen.Char['a', 'f'], 1, 3], Gen.Double.Where(double.IsFinite).Array[0, 4])
-            .Sample(value =>
-            {
-                var once = CanonicalJson.Of(JsonSerializer.SerializeToElement(value));
-                CanonicalJson.Of(JsonSerializer.Deserialize<JsonElement>(once)).ShouldBe(once);
-                var read = JsonSerializer.Deserialize<Dictionary<string, double[]>>(once)!;
-                read.Keys.Order().ShouldBe(value.Keys.Order());
-                read.ShouldAllBe(member => member.Value.SequenceEqual(value[member.Key]));
-            });
+            .Sample(
+                value =>
+                {
+                    var once = CanonicalJson.Of(JsonSerializer.SerializeToElement(value));
+                    CanonicalJson.Of(JsonSerializer.Deserialize<JsonElement>(once)).ShouldBe(once);
+                    var read = JsonSerializer.Deserialize<Dictionary<string, double[]>>(once)!;
+                    read.Keys.Order().ShouldBe(value.Keys.Order());
+                    read.ShouldAllBe(member => member.Value.SequenceEqual(value[member.Key]));
+                },
+                iter: 100
+            );
 
     public static TheoryData<Exception, bool, bool, string> Errors =>
         new()
@@ -267,7 +271,8 @@ public sealed class The_rules_of_effects
                     }
 
                     granted.ShouldBeLessThanOrEqualTo(Math.Max((int)(firsts * RetryRules.Ratio), RetryRules.Floor));
-                }
+                },
+                iter: 100
             );
 
     private static HttpRequestException Http(HttpStatusCode status) => new("x", null, status);

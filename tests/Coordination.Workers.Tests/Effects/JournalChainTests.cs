@@ -110,7 +110,8 @@ public sealed class A_journal_s_chain
                     var records = Journal(10);
                     records[at] = changes[change](records[at]);
                     JournalChain.Fault(records).ShouldBe($"record {at + 1} or an earlier record was changed");
-                }
+                },
+                iter: 100
             );
     }
 
