@@ -39,7 +39,7 @@ public sealed class ShippedBroker : IAsyncLifetime
                 await using var connection = await ConnectAsync("coordination-host");
                 return connection.IsOpen;
             },
-            TimeSpan.FromMinutes(5),
+            TimeSpan.FromSeconds(90),
             "the broker to accept a connection"
         );
     }

@@ -19,9 +19,7 @@ public sealed class A_run_tree_over_three_processes(TracedRun run) : IClassFixtu
         // The child run, and the step after the ballot.
         run.Named("step clerk").Select(span => span.Tags["coordination.run_id"]).Distinct().Count().ShouldBe(2);
         run.Named("step investigator").ShouldContain(span => span.Tags["coordination.outcome"].Equals("completed"));
-        // On a busy machine, a live worker can lose its short lease too.
-        run.Spans.Where(span => span is { IsError: true, Source: "Coordination" })
-            .ShouldAllBe(span => span.Tags["error.type"].Equals("fenced"));
+        run.Spans.Where(span => span is { IsError: true, Source: "Coordination" }).ShouldBeEmpty();
     }
 
     [Fact, Trait("req", "TRC-01")]

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Coordination.Contracts.V1;
+using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
@@ -95,6 +96,8 @@ public sealed class TracedRun : IAsyncLifetime
         await Until(() => Receiver.Spans.Any(span => span.Name == "execute_tool process") && WorkersWithTokens == 1, "the first calls");
         (int.Parse(call.Result, CultureInfo.InvariantCulture) == first.Id ? first : second).Kill();
         killed.SetResult();
+        var expireLease = new Statement("UPDATE coordination.step_claim SET expires_at = now() WHERE state = 'open'");
+        await client.GetRequiredService<IUnitOfWorkFactory>().ExecuteAsync(expireLease, token);
         await AnswerAsync(runs, client.GetRequiredService<BallotClient>(), token);
         (await runs.WaitAsync(Id, Deadline, token)).Status.ShouldBe("completed");
 

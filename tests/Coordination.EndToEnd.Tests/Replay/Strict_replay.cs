@@ -1,5 +1,7 @@
-using Coordination.Persistence;
+using Coordination.EndToEnd.Tests.Transactions;
+using Coordination.Testing;
 using Coordination.Workers;
+using Npgsql;
 
 namespace Coordination.EndToEnd.Tests.Replay;
 
@@ -11,40 +13,41 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
     [Fact]
     public async Task A_limit_does_not_outlast_its_winner_when_the_next_commit_is_slow()
     {
-        var slowCommits = Task.CompletedTask;
-        var child = Fleet.JobOf(
-            async (_, token) =>
-            {
-                var table = Fleet.Units.Dialect.Table("effect_journal");
-                slowCommits = Fleet.Units.ExecuteAsync(
-                    new Statement($"DO $$ BEGIN LOCK {table} IN SHARE MODE; PERFORM pg_sleep(3); END $$"),
-                    CancellationToken.None
-                );
-                var locks = new Statement(
-                    $"SELECT 1 FROM pg_locks WHERE relation = '{table}'::regclass AND mode = 'ShareLock' AND granted"
-                );
-                await Testing.Eventually.Until(
-                    async () => slowCommits.IsCompleted || (await Fleet.Units.QueryAsync(locks, _ => true, token)).Count > 0,
-                    Messages.Listeners.Patience,
-                    "the table lock",
-                    token
-                );
-                return "won";
-            }
-        );
-
+        const string IsBlocking =
+            "SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))";
+        var result = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var child = Fleet.JobOf((_, token) => result.Task.WaitAsync(token));
         var run = await Fleet.SubmitAsync(
-            (context, stop) =>
-                context.WithTimeoutAsync(
-                    "child",
-                    Messages.Listeners.Long,
-                    token => context.CallAsync<string>("child", "listener", child, token),
-                    stop
+            async (context, stop) =>
+                await ActAsync(
+                    context,
+                    await context.WithTimeoutAsync(
+                        "child",
+                        Messages.Listeners.Long,
+                        token => context.CallAsync<string>("child", "listener", child, token),
+                        stop
+                    )
                 )
         );
+        await Fleet.UntilAsync("coord_v1_waits WHERE run_id = @run AND reason <> 'queued'", run);
+
+        await using (var blocker = await Fleet.Get<NpgsqlDataSource>().OpenConnectionAsync(Token))
+        {
+            await using var transaction = await blocker.BeginTransactionAsync(Token);
+            await blocker.RunAsync("LOCK coordination.effect_journal IN SHARE MODE");
+            result.SetResult("won");
+            await Eventually.Until(
+                async () => await blocker.RunAsync(IsBlocking) is true,
+                Messages.Listeners.Patience,
+                "a commit to wait for the journal",
+                Token
+            );
+            // Longer than the scheduler waits before it treats a step as idle or blocked.
+            await blocker.RunAsync("SELECT pg_sleep(2)");
+        }
 
         (await Fleet.OutputAsync(run)).ShouldBe("won");
-        await slowCommits;
+        Acts.ShouldBe(["won"]);
     }
 
     [Fact]

@@ -410,10 +410,12 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact]
     public async Task An_attempt_that_takes_too_long_fails_as_timeout()
     {
-        var node = await NodeAsync("a");
+        var clock = new FakeTimeProvider();
+        var node = await NodeAsync("a", time: clock);
         node.Script.Execute = Script.Forever;
-        var order = WorkerNode.Order("one", timeoutMs: 100);
+        var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
+        await TimeOutAsync(node, order, clock);
         var answer = await node.AnswerAsync<StepFailed>(order.RunId);
         (answer.Class, answer.Reason).ShouldBe((FailureClass.Timeout, ReasonCode.DeadlineExceeded));
     }
@@ -421,12 +423,22 @@ public abstract partial class ClaimContract : IAsyncLifetime
     [Fact]
     public async Task An_agent_that_ignores_its_token_is_answered_for_keeps_its_slot_and_is_seen_by_health()
     {
-        var node = await (await NodeAsync("a", agent: o => o.Concurrency = 1)).StartAsync();
+        var clock = new FakeTimeProvider();
+        var node = await (await NodeAsync("a", agent: o => o.Concurrency = 1, time: clock)).StartAsync();
         var ends = new TaskCompletionSource();
         node.Script.Execute = (_, _, _) => ends.Task;
-        // In a process that has just started, a shorter timeout can pass before the agent is called.
-        var order = WorkerNode.Order("one", timeoutMs: 1_000);
+        var order = WorkerNode.Order("one");
         await node.DeliverAsync(order);
+        await TimeOutAsync(node, order, clock);
+        // The grace period begins a moment after the timeout.
+        await Until(
+            async () =>
+            {
+                clock.Advance(node.Get<WorkerOptions>().CancelGrace);
+                return (await node.AnswersAsync(order.RunId)).Count > 0;
+            },
+            "the grace period to end"
+        );
         (await node.AnswerAsync<StepFailed>(order.RunId)).Class.ShouldBe(FailureClass.Timeout);
         node.Script.Calls.ShouldHaveSingleItem();
         node.Agent.Slots.Free.ShouldBe(0);
@@ -444,6 +456,14 @@ public abstract partial class ClaimContract : IAsyncLifetime
                 node.Get<RunningAttempts>(),
                 node.Get<WorkerOptions>()
             ).CheckHealthAsync(new HealthCheckContext());
+    }
+
+    /// <summary>Lets the order's timeout pass once its agent is running.</summary>
+    private static async Task TimeOutAsync(WorkerNode node, ExecuteStep order, FakeTimeProvider clock)
+    {
+        await Until(() => !node.Script.Calls.IsEmpty, "the agent to start");
+        (await node.AnswersAsync(order.RunId)).ShouldBeEmpty();
+        clock.Advance(TimeSpan.FromMilliseconds(order.TimeoutMs));
     }
 
     [Fact, Trait("req", "CTR-07")]
