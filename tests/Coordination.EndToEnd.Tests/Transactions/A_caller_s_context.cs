@@ -49,6 +49,8 @@ public sealed class A_caller_s_context
     [Fact]
     public async Task Does_not_stay_in_an_embedded_host_that_it_starts_inside_a_scope()
     {
+        // The first transaction of a process creates the timer of System.Transactions, which then ticks in that transaction's execution context.
+        new TransactionScope().Dispose();
         var caller = new Caller();
         await using var shop = await caller.RunAsync(async () =>
         {

@@ -80,9 +80,24 @@ public sealed class Intruders : IAsyncLifetime
     public async Task<RunInfo> ShouldCompleteAsync(Guid run)
     {
         Street.Open(run);
-        var ended = await Street.Shop.WaitAsync(run, TimeSpan.FromSeconds(20), Cancel);
-        ended.Status.ShouldBe("completed", ended.Reason);
-        return ended;
+        try
+        {
+            var ended = await Street.Shop.WaitAsync(run, TimeSpan.FromSeconds(20), Cancel);
+            ended.Status.ShouldBe("completed", ended.Reason);
+            return ended;
+        }
+        catch (TimeoutException late)
+        {
+            var rows = await Owner.ReadAsync(
+                $"""
+                SELECT format('outbox %s: %s by %s, ordered %s, due at %s. %s', id, message_type, written_by, ordered, due_at, last_error)
+                FROM coordination.outbox WHERE group_id = '{run}' UNION ALL
+                SELECT format('claim of %s: %s, owner %s, expires at %s', step_id, state, owner, expires_at)
+                FROM coordination.step_claim WHERE run_id = '{run}'
+                """
+            );
+            throw new TimeoutException(string.Join('\n', rows.Prepend(late.Message)), late);
+        }
     }
 
     public static OutgoingMessage Cancellation(Guid run, string endpoint = Wire.RunsEndpoint) =>
