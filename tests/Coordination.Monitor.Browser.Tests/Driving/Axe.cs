@@ -7,6 +7,7 @@ internal static class Axe
 {
     private const string Run = """
         async rules => {
+          if (!('axe' in globalThis)) globalThis.__loadAxe()
           const result = await axe.run(document, {
             resultTypes: ['violations'],
             runOnly: rules ?? ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'],
@@ -18,19 +19,20 @@ internal static class Axe
     private static readonly string[] OfLook = ["color-contrast", "link-in-text-block", "target-size", "scrollable-region-focusable"];
     private static string? source;
 
+    /// <summary>
+    /// Adds axe to every document of a profile, as a function that the first check calls. V8 compiles such a script once per process, but an evaluated one once per
+    /// document.
+    /// </summary>
+    public static async Task InstallAsync(IBrowserContext profile)
+    {
+        source ??= await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "axe.min.js"));
+        await profile.AddInitScriptAsync($"globalThis.__loadAxe = () => {{\n{source}\n}}");
+    }
+
     /// <summary>Only the rules that another theme or width can break where the page has passed them all.</summary>
     public static Task<string[]> ViolationsOfLookAsync(IPage page) => ViolationsAsync(page, OfLook);
 
-    // Half a megabyte: only pages that are checked read it.
-    public static async Task<string[]> ViolationsAsync(IPage page, string[]? rules = null)
-    {
-        if (!await page.EvaluateAsync<bool>("() => 'axe' in globalThis"))
-        {
-            source ??= await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "axe.min.js"));
-            await page.EvaluateAsync(source);
-        }
-        return await page.EvaluateAsync<string[]>(Run, rules);
-    }
+    public static Task<string[]> ViolationsAsync(IPage page, string[]? rules = null) => page.EvaluateAsync<string[]>(Run, rules);
 
     public static async Task ShouldPassAsync(IPage page, string where)
     {

@@ -17,9 +17,11 @@ public sealed class Chromium : IAsyncDisposable
         "--disable-sync",
         "--renderer-process-limit=1",
         // A page lives for seconds here: too short to earn back optimised code, small heaps, or messages between processes.
-        "--js-flags=--max-opt=1 --min-semi-space-size=32 --initial-old-space-size=512",
+        // Its bytecode stays for the next page, which runs the same scripts.
+        "--js-flags=--max-opt=1 --min-semi-space-size=32 --initial-old-space-size=512 --no-flush-bytecode",
         "--in-process-gpu",
-        "--enable-features=NetworkServiceInProcess2",
+        // At this level of RenderDocument, a navigation keeps the tab's frame and compositor.
+        "--enable-features=NetworkServiceInProcess2,RenderDocument:level/crashed-frame",
     ];
 
     private readonly SemaphoreSlim gate = new(1, 1);
@@ -29,8 +31,12 @@ public sealed class Chromium : IAsyncDisposable
     internal IdleTabs Idle { get; } = new();
 
     /// <summary>A profile: what cookies, preferences and the live connection are shared in.</summary>
-    internal async Task<IBrowserContext> ProfileAsync(BrowserNewContextOptions options) =>
-        await (await StartedAsync()).NewContextAsync(options);
+    internal async Task<IBrowserContext> ProfileAsync(BrowserNewContextOptions options)
+    {
+        var profile = await (await StartedAsync()).NewContextAsync(options);
+        await Axe.InstallAsync(profile);
+        return profile;
+    }
 
     /// <summary>For what a profile cannot do: workers shared by several windows.</summary>
     internal async Task<IBrowser> StartedAsync()
@@ -69,6 +75,8 @@ public sealed class Chromium : IAsyncDisposable
         OnPath("node").ShouldNotBeNull("Node.js 20.19 or later drives the browser, and there is no node on the PATH.");
         // The package's own Node is not copied.
         Environment.SetEnvironmentVariable("PLAYWRIGHT_NODEJS_PATH", OnPath("node"));
+        var patch = Path.Combine(AppContext.BaseDirectory, "Driving", "patch-driver.cjs").Replace('\\', '/');
+        Environment.SetEnvironmentVariable("NODE_OPTIONS", $"--require \"{patch}\"");
         // Machines that run tests are busy; nothing is made slower by it that is right.
         Assertions.SetDefaultExpectTimeout((float)Tab.Patience.TotalMilliseconds);
         driver = await Playwright.CreateAsync();

@@ -72,8 +72,7 @@ internal sealed class MonitorHost : IAsyncDisposable
         app = builder.Build();
         app.Use(RecogniseAsync);
         app.Use(CountAsync);
-        // Where a tab waits for the next test: nothing runs there, and not even an icon is asked for.
-        app.Map(Resting, () => Results.Content("<!doctype html><title>Resting</title><link rel=icon href=data:,>", "text/html"));
+        app.Map(Resting, RestAsync);
         app.UseAuthorization();
         app.MapCoordinationMonitor();
         options.Endpoints?.Invoke(app);
@@ -135,6 +134,15 @@ internal sealed class MonitorHost : IAsyncDisposable
         var http = new HttpClient { BaseAddress = new Uri(Address, "api/v1/"), Timeout = TimeSpan.FromSeconds(30) };
         http.DefaultRequestHeaders.Add("Cookie", $"who={SignIn.Cookie(user, roles)}");
         return http;
+    }
+
+    /// <summary>Serves the page on which a tab waits for the next test: nothing runs there, and not even an icon is requested.</summary>
+    private static Task RestAsync(HttpContext context)
+    {
+        // The monitor's policy. With another one, Chromium would replace the tab's view on the way here and on the way back.
+        context.Response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
+        context.Response.ContentType = "text/html";
+        return context.Response.WriteAsync("<!doctype html><title>Resting</title><link rel=icon href=data:,>", context.RequestAborted);
     }
 
     private static Task RecogniseAsync(HttpContext context, RequestDelegate next)
