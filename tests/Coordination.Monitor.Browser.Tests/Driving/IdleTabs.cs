@@ -8,12 +8,9 @@ namespace Coordination.Monitor.Browser.Tests.Driving;
 /// </summary>
 internal sealed class IdleTabs
 {
-    private readonly ConcurrentDictionary<TabOptions, ConcurrentBag<Tab>> tabs = new();
+    private readonly ConcurrentBag<Tab> tabs = [];
 
-    public Tab? Take(TabOptions options) => Of(options).TryTake(out var tab) && tab.Page is { IsClosed: false } ? tab : null;
+    public Tab? Take() => tabs.TryTake(out var tab) && tab.Page is { IsClosed: false } ? tab : null;
 
-    public void Add(TabOptions options, Tab tab) => Of(options).Add(tab);
-
-    // Who is signed in is a cookie, which every test brings.
-    private ConcurrentBag<Tab> Of(TabOptions options) => tabs.GetOrAdd(options with { User = "", Roles = "" }, _ => []);
+    public void Add(Tab tab) => tabs.Add(tab);
 }

@@ -12,6 +12,16 @@ namespace Coordination.Monitor.Browser.Tests.Driving;
 /// </summary>
 internal sealed class Tab : IAsyncDisposable
 {
+    // Polls inside the page: a round trip through the driver costs far more than the check.
+    private const string StaysReady = """
+        async quiet => {
+          const isReady = () => [...document.querySelectorAll('main h1')].some(heading => heading.checkVisibility()) && !document.querySelector('main [role=status][aria-label]')
+          for (const until = performance.now() + quiet; isReady(); await new Promise(next => setTimeout(next, 25)))
+            if (performance.now() > until) return true
+          return false
+        }
+        """;
+
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     // Longer than the page waits before it says that it is loading.
@@ -21,12 +31,12 @@ internal sealed class Tab : IAsyncDisposable
     private static readonly TimeSpan GivenUp = TimeSpan.FromSeconds(11);
     private ConcurrentQueue<string> faults = new();
     private readonly ConcurrentDictionary<IRequest, long> underWay = new();
+    private int requests;
 
     private readonly IdleTabs idle;
-    private readonly TabOptions options;
 
-    private Tab(IdleTabs idle, TabOptions options, IBrowserContext profile, IPage page, MonitorHost host) =>
-        (this.idle, this.options, Profile, Page, Host) = (idle, options, profile, page, host);
+    private Tab(IdleTabs idle, IBrowserContext profile, IPage page, MonitorHost host) =>
+        (this.idle, Profile, Page, Host) = (idle, profile, page, host);
 
     public IPage Page { get; }
     public MonitorHost Host { get; private set; }
@@ -46,8 +56,17 @@ internal sealed class Tab : IAsyncDisposable
     public static async Task<Tab> OpenAsync(Chromium chromium, MonitorHost host, TabOptions? options = null)
     {
         options ??= new TabOptions();
-        var tab = chromium.Idle.Take(options) ?? await NewAsync(chromium, host, options);
+        var tab = chromium.Idle.Take() ?? await NewAsync(chromium, host);
         tab.Host = host;
+        await tab.Page.SetViewportSizeAsync(options.Width, options.Height);
+        await tab.Page.EmulateMediaAsync(
+            new PageEmulateMediaOptions
+            {
+                ColorScheme = options.Colours,
+                ReducedMotion = options.ReducedMotion ? ReducedMotion.Reduce : ReducedMotion.NoPreference,
+                ForcedColors = options.ForcedColors ? ForcedColors.Active : ForcedColors.None,
+            }
+        );
         await tab.Profile.AddCookiesAsync([
             new Cookie
             {
@@ -59,15 +78,13 @@ internal sealed class Tab : IAsyncDisposable
         return tab;
     }
 
-    private static async Task<Tab> NewAsync(Chromium chromium, MonitorHost host, TabOptions options)
+    private static async Task<Tab> NewAsync(Chromium chromium, MonitorHost host)
     {
+        var usual = new TabOptions();
         var profile = await chromium.ProfileAsync(
             new BrowserNewContextOptions
             {
-                ViewportSize = new ViewportSize { Width = options.Width, Height = options.Height },
-                ColorScheme = options.Colours,
-                ReducedMotion = options.ReducedMotion ? ReducedMotion.Reduce : ReducedMotion.NoPreference,
-                ForcedColors = options.ForcedColors ? ForcedColors.Active : ForcedColors.None,
+                ViewportSize = new ViewportSize { Width = usual.Width, Height = usual.Height },
                 Locale = "en-GB",
                 TimezoneId = "Europe/Berlin",
             }
@@ -77,7 +94,7 @@ internal sealed class Tab : IAsyncDisposable
         await profile.AddInitScriptAsync(
             "globalThis.__violations = []; document.addEventListener('securitypolicyviolation', event => globalThis.__violations.push(`${event.violatedDirective} ${event.blockedURI}`))"
         );
-        var tab = new Tab(chromium.Idle, options, profile, await profile.NewPageAsync(), host);
+        var tab = new Tab(chromium.Idle, profile, await profile.NewPageAsync(), host);
         tab.Watch(tab.Page);
         return tab;
     }
@@ -141,20 +158,15 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Until a heading is seen (that of the page before stays, hidden, while the next is fetched), nothing is being loaded, and nothing is asked for.</summary>
     public async Task SettleAsync()
     {
-        long? quiet = null;
         try
         {
             await Eventually.Until(
                 async () =>
                 {
-                    var ready = await Page.EvaluateAsync<bool>(
-                        "() => [...document.querySelectorAll('main h1')].some(heading => heading.checkVisibility()) && !document.querySelector('main [role=status][aria-label]')"
-                    );
-                    if (!ready || underWay.Values.Any(since => Stopwatch.GetElapsedTime(since) < GivenUp))
-                        quiet = null;
-                    else
-                        quiet ??= Stopwatch.GetTimestamp();
-                    return quiet is { } since && Stopwatch.GetElapsedTime(since) > Quiet;
+                    var before = Volatile.Read(ref requests);
+                    return !underWay.Values.Any(since => Stopwatch.GetElapsedTime(since) < GivenUp)
+                        && await Page.EvaluateAsync<bool>(StaysReady, Quiet.TotalMilliseconds)
+                        && Volatile.Read(ref requests) == before;
                 },
                 Patience,
                 $"{Route} to settle"
@@ -191,7 +203,7 @@ internal sealed class Tab : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (await IsAsNewAsync())
-            idle.Add(options, this);
+            idle.Add(this);
         else
             await Profile.DisposeAsync();
     }
@@ -208,8 +220,6 @@ internal sealed class Tab : IAsyncDisposable
             // Of the same site: any other would take a process of its own.
             await Page.GotoAsync(new Uri(Host.Address, MonitorHost.Resting).ToString());
             await Profile.ClearCookiesAsync();
-            await Page.SetViewportSizeAsync(options.Width, options.Height);
-            await Page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = options.Colours });
         }
         catch (Exception failed) when (failed is PlaywrightException or TimeoutException)
         {
@@ -238,7 +248,10 @@ internal sealed class Tab : IAsyncDisposable
         {
             // The end of a shared worker's script is told to nobody.
             if (!request.Url.Contains("/assets/worker-", StringComparison.Ordinal))
+            {
                 underWay.TryAdd(request, Stopwatch.GetTimestamp());
+                Interlocked.Increment(ref requests);
+            }
             if (!IsOurs(request.Url))
                 faults.Enqueue($"request to another origin: {request.Url}");
         };

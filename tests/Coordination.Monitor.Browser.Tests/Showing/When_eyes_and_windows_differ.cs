@@ -77,6 +77,7 @@ public sealed class When_eyes_and_windows_differ(Chromium chromium, World world)
         {
             await tab.TurnToAsync(Places.Of(name).Route(seeded));
             await Shots.TakeAsync(tab.Page, $"forced-{name.Replace(": ", "-", StringComparison.Ordinal).Replace(' ', '-')}");
+            (await tab.Page.EvaluateAsync<bool>("() => matchMedia('(forced-colors: active)').matches")).ShouldBeTrue(name);
             // Bars are drawn by their background, which these colours take away.
             var unseen = await tab.Page.EvaluateAsync<string[]>(
                 """
