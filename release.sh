@@ -21,6 +21,9 @@ Before, commit these in tests/Coordination.Compatibility.Tests, and pass ./test.
     functions in What_the_views_show.
   * Stored/: work that uses the new features (see tests/Coordination.Stored.Maker/README.md).
 
+Every extended suite must have passed since the previous release: run ./test.sh --full, or
+take the results of the scheduled workflow, and commit tests/extended-suites.tsv.
+
 Steps, in order:
   api        Move PublicAPI.Unshipped.txt to Shipped.txt, or to Shipped.Kept.txt for hidden types.
   names      Add new commands, outputs, settings, views and migrations to Names/Released.
@@ -86,11 +89,28 @@ require_heading() {
   grep -qxF "$heading" CHANGELOG.md || fail "CHANGELOG.md has no heading \"$heading\"."
 }
 
+# is_new COMMIT: whether the commit is part of this release and not of the previous one.
+is_new() {
+  git merge-base --is-ancestor "$1" "$commit" 2>/dev/null && ! git merge-base --is-ancestor "$1" "$(released_property PreviousRelease)"
+}
+
+require_extended_suites() {
+  local results=tests/extended-suites.tsv suite result tested stale=
+  [ -f $results ] || fail "$results is missing."
+  while IFS=$'\t' read -r suite result tested _; do
+    [ -n "$suite" ] || continue
+    if [ "$result" != passed ] || ! is_new "$tested"; then stale+=" $suite"; fi
+  done < <(tail -n +2 $results | tr -d '\r' && echo)
+  [ -z "$stale" ] ||
+    fail "These extended suites have no pass since the previous release, or failed last:$stale. Run './test.sh --full SUITE' for each, and commit $results."
+}
+
 check_preconditions() {
   [ -z "$(git status --porcelain)" ] || fail "The working tree has uncommitted changes. Commit or remove them first."
   [ -z "$(git tag --list "v$version")" ] || fail "The tag v$version already exists."
   require_program
   require_heading
+  require_extended_suites
   require_command dotnet
   require_command docker
 }

@@ -7,7 +7,8 @@ usage() {
     cat <<'TEXT'
 usage: ./test.sh
        ./test.sh --quick [PROJECT]
-       ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [PART]] [--unsteady NAME…]
+       ./test.sh --check
+       ./test.sh [--all] [--unit | --containers | --native | --both] [--shard I/N] [--full [SUITE]] [--unsteady NAME…]
                  [--requirements] [--servers] [--help]
 
 The short run, without an option, takes under ten minutes on two cores. It makes a Debug build, and runs most server-free tests and,
@@ -15,14 +16,17 @@ on real RabbitMQ and PostgreSQL, a test of each guarantee in the README. The ser
 is available. Otherwise they are private processes, whose packages are installed with apt-get if they are missing (root or sudo).
 
 The following options make a Release build with the analyzers and the monitor's page, and check the formatting. They install
-Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get if these are missing.
+Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get
+if these are missing.
 
+  --check         what to run before a commit: formatting, an incremental build of every project, and the tests of the
+                  code's structure, of the manual's pages and the other quick tests that need no server
   --all           every test except the extended suites, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
   --both          --all in containers, and on private processes the tests that depend on a server's version or start
   --unit          every test that needs no server and no browser
-  --shard I/N     limits these five to every Nth test project, beginning with the Ith, for parallel CI jobs
+  --shard I/N     limits the last five to every Nth test project, beginning with the Ith, for parallel CI jobs
 
   --servers       prints which servers the other options would use, and does nothing else
 
@@ -30,27 +34,30 @@ Node.js, ShellCheck and, except for --unit, Chromium, its fonts, PgBouncer, prom
                   are none, of those in the last commit), or of PROJECT: Workers, Sagas.Tests, src/Coordination.Host.
                   It runs no analyzer and no format check.
 
-  --full PART     one extended suite alone, in under an hour:
+  --full SUITE    one extended suite alone, in under an hour. Without uncommitted changes, its result is recorded in
+                  tests/extended-suites.tsv and docs/reference/guarantees.md:
                     faults      100,000 messages and 200 random faults
-                    matrix      1,000 processes killed around effects
+                    matrix      1,000 processes killed around effects and child runs
                     ballots     1,000 hosts killed during ballots
                     budgets     100 spenders, 5,000 model calls and killed workers under shared budgets
                     backends    512 steps on a hidden rate limit, and an outage with restarted workers
                     locks       three minutes of kills and freezes among the holders of locks
                     broker      a broker outage of ten minutes
                     step        a step of five minutes
-                    properties  30,000 random histories of runs and ballots, 3,000 replays of records, and more
-                                iterations of other tests of ballots and conversations
-                    simulation  20,000 simulated scenarios, or as many as fifty minutes allow; every planted bug
-                    versions    processes of each release alongside the current version
+                    properties  30,000 random histories of runs and ballots, and more cases of the other property tests
+                    replay      3,000 random agent programs, suspended and replayed
+                    simulation  simulated crashes and reordered messages, and every planted bug
+                    versions    processes of each release beside the current version
                     day         worker outages, overload and mixed versions
                     compose     the manual's commands that need Docker Compose or minutes
-                    overlap     further variants of the regular tests: the sample's workers killed, a frozen
-                                broker node, a service killed around every commit, long chains of runs on servers,
-                                every route of the monitor in every theme and width
-                    mcp         the MCP conformance suite and the TypeScript client, on a Node.js from npm
+                    overlap     slow variants of regular tests: killed processes, a frozen broker node, the monitor in every theme and width
+                    mcp         the MCP conformance suite and the TypeScript client
                     packages    two builds of one commit, compared
                     native      all broker and database tests on native servers
+                    newest      the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2
+                  "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
+                  COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
+                  omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
   --full          --all and every extended suite: about five hours
   --unsteady NAME…   checks these tests for flakiness by running them twenty times.
                   One failure fails the run, and so does an unknown name
@@ -64,7 +71,7 @@ that crashes, exceeds its time limit or has no test.
 A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
 the exit code is 0 only if nothing failed and nothing was skipped.
 Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (2400; an extended suite 7200).
-COORDINATION_FAULTS_SEED sets the random seed of the fault suite; its reports are in artifacts/fault-reports/.
+COORDINATION_SEED (1 to 999999999) replaces the fixed seeds of the extended suites. Fault reports: artifacts/fault-reports/.
 Prerequisite: the .NET SDK that global.json names.
 TEXT
 }
@@ -78,7 +85,7 @@ short=no
 [ $# -gt 0 ] || short=yes
 while [ $# -gt 0 ]; do
     case $1 in
-    --quick | --unit | --containers | --native | --both)
+    --quick | --check | --unit | --containers | --native | --both)
         [ "$want" = auto ] || [ "--$want" = "$1" ] || die "$1 and --$want exclude each other"
         want=${1#--}
         if [ "$want" = quick ]; then case ${2:-} in '' | -*) ;; *) project=$2; shift ;; esac; fi ;;
@@ -106,16 +113,21 @@ while [ $# -gt 0 ]; do
 done
 [[ -z $part || $(usage) = *"                    $part  "* ]] || die "there is no extended suite \"$part\": ./test.sh --help lists them"
 [ $full = no ] || [ ${#unsteady[@]} = 0 ] || die "--full and --unsteady exclude each other"
-if [ -n "$shard" ] && [[ $want = quick || $full = yes || $requirements = yes || ${#unsteady[@]} != 0 ]]; then
+if [ -n "$shard" ] && [[ $want = quick || $want = check || $full = yes || $requirements = yes || ${#unsteady[@]} != 0 ]]; then
     die "--shard goes only with --all, --containers, --native, --both and --unit"
 fi
-case $want in unit | quick)
+case $want in unit | quick | check)
     [ $all = no ] || die "--all and --$want exclude each other"
     [ $full = no ] || die "--full and --$want exclude each other"
     [ $requirements = no ] || die "--requirements and --$want exclude each other"
     [ $only_servers = no ] || die "--$want uses no servers"
     [ ${#unsteady[@]} = 0 ] || die "--unsteady and --$want exclude each other" ;;
 esac
+
+if [ -n "${COORDINATION_SEED:-}" ]; then
+    [[ $COORDINATION_SEED =~ ^[1-9][0-9]{0,8}$ ]] || die "COORDINATION_SEED is \"$COORDINATION_SEED\": expected a number from 1 to 999999999"
+    export COORDINATION_FAULTS_SEED=$COORDINATION_SEED SIMULATION_FIRST=$COORDINATION_SEED
+fi
 
 results=$PWD/artifacts/test-results
 run=$PWD/artifacts/bin/Coordination.TestRun/release/Coordination.TestRun
@@ -185,6 +197,28 @@ install_native_servers() {
     [ ${#missing[@]} -gt 0 ] || return 0
     install_packages "install it, or start a Docker engine" "${missing[@]}"
     has_rabbitmq && has_postgresql || die "${missing[*]} installed, but the server programs are not where they are looked for"
+}
+
+install_newest_servers() {
+    local prefix=$PWD/artifacts/newest-servers
+    [ -x "$prefix/bin/initdb" ] && [ -x "$prefix/bin/rabbitmq-server" ] && return 0
+    command -v micromamba >/dev/null ||
+        die "the suite \"newest\" needs micromamba (https://mamba.readthedocs.io), or running servers: see ./test.sh --help"
+    step newest micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge postgresql=18 rabbitmq-server=4.2
+}
+
+# Prints the kind of servers for the extended suites.
+servers_of_suites() {
+    local rabbitmq=${COORDINATION_TEST_RABBITMQ:+set} postgres=${COORDINATION_TEST_POSTGRES:+set}
+    if [ "$part" != newest ]; then
+        echo "$first"
+    elif [ "$rabbitmq" != "$postgres" ]; then
+        die "to use running servers, set both COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES"
+    elif [ -n "$rabbitmq" ]; then
+        echo running
+    else
+        echo newest
+    fi
 }
 
 # install_packages <what else helps> <package…>
@@ -284,6 +318,9 @@ prepare_servers() {
         DOCKER_HOST=$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null) || true
         case $DOCKER_HOST in unix:///var/run/docker.sock) ;; unix://*) export DOCKER_HOST ;; esac
     fi
+    suite_servers=$(servers_of_suites)
+    if [ "$suite_servers" = newest ] || [ "$full$part" = yes ]; then install_newest_servers; fi
+    if [ "$part" = newest ] && [ $all = no ]; then return; fi
     if [ "$first" = native ] || [ "$second" = native ] || [ "$part" = native ] || [ "$full$part" = yes ]; then install_native_servers; fi
     say "servers: $first${second:+ and $second}"
 }
@@ -294,7 +331,7 @@ if [ $only_servers = yes ]; then
     exit
 fi
 need_dotnet
-if [ $short = yes ] || [ "$want" = quick ]; then
+if [ $short = yes ] || [ "$want" = quick ] || [ "$want" = check ]; then
     # Otherwise each commit changes the version of every assembly, and all of them are compiled again.
     export CountCommits=false EnableSourceControlManagerQueries=false
 fi
@@ -309,6 +346,10 @@ fi
 if [ "$want" = quick ]; then
     step runner dotnet build tests/Coordination.TestRun
     exec artifacts/bin/Coordination.TestRun/debug/Coordination.TestRun quick ${project:+"$project"}
+fi
+if [ "$want" = check ]; then
+    build
+    exec "$run" check
 fi
 if [ "$want" = unit ]; then
     build
@@ -335,6 +376,6 @@ if [ $all = yes ] || [ -z "$part" ]; then
     [ $code != 2 ] || exit 2
     [ -n "$shard" ] || git rev-parse HEAD >"$results/full/commit" 2>/dev/null || true
 fi
-if [ $full = yes ]; then "$run" full "$first" ${part:+"$part"} || code=$?; fi
+if [ $full = yes ]; then "$run" full "$suite_servers" ${part:+"$part"} || code=$?; fi
 if [ $requirements = yes ]; then "$run" requirements || true; fi
 exit $code

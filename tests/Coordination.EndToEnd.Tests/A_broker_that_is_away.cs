@@ -89,6 +89,7 @@ public sealed class A_broker_that_is_away
         }
 
         arrivals.Count.ShouldBe(total);
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(during, "delayed messages"));
         (await host.Services.GetRequiredService<IDeadLetters>().ListAsync(null, null, 10, ct)).ShouldBeEmpty();
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"{total} commits, {during} of them in {Away.TotalSeconds} s without a broker (longest {committers.Max(c => c.Longest).TotalMilliseconds:0} ms); "

@@ -1,5 +1,6 @@
 using Coordination.Faults.Checker;
 using Coordination.Faults.Day;
+using Coordination.Testing;
 
 namespace Coordination.Faults.Tests;
 
@@ -24,6 +25,7 @@ public sealed class A_common_day
 
         report.Violations.ShouldBeEmpty(report.Summary());
         report.IsVoid.ShouldBeFalse(report.Summary());
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Evidence.Runs.Count, "runs"));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Testing;
 
 namespace Coordination.Faults.Tests;
 
@@ -43,6 +44,8 @@ public sealed class A_fleet_under_faults
 
             report.Violations.ShouldBeEmpty(report.Summary());
             report.Void.ShouldBeEmpty(report.Summary());
+            TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Faults.Count, "faults"));
+            TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Accounting["runs"], "runs"));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Faults.Ballots;
+using Coordination.Testing;
 
 namespace Coordination.Faults.Tests;
 
@@ -40,6 +41,8 @@ public sealed class Ballots_of_killed_hosts
         report.Violations.ShouldBeEmpty(report.Summary());
         report.Void.ShouldBeEmpty(report.Summary());
         report.Points.Count(point => point.Kills >= 1).ShouldBe(IsLong ? BallotPoint.All.Count : Ordinary.Points.Count, report.Summary());
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Kills.Count, "kills"));
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Accounting["ballots"], "ballots"));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Faults.Matrix;
+using Coordination.Testing;
 
 namespace Coordination.Faults.Tests;
 
@@ -38,6 +39,8 @@ public sealed class Effects_of_killed_processes
 
         report.Violations.ShouldBeEmpty(report.Summary());
         report.Void.ShouldBeEmpty(report.Summary());
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Points.Sum(point => point.Crashes), "kills"));
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(report.Accounting["submissions"], "runs"));
     }
 
     [Theory]

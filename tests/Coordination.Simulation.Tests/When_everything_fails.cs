@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Coordination.Testing;
 
 namespace Coordination.Simulation.Tests;
 
@@ -31,6 +32,7 @@ public sealed class When_everything_fails
         );
         reports.Sum(report => report.Violated).ShouldBe(0, $"commit {Commit}\n{string.Concat(reports.Select(report => report.Output))}");
         reports.Sum(report => report.Seeds).ShouldBe(Seeds, $"seeds tried from {First}");
+        TestContext.Current.TestOutputHelper!.WriteLine(SuiteFigure.Line(Seeds, "histories"));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ namespace Coordination.TestRun;
 
 /// <summary>Tests of one program that run together, on one kind of server.</summary>
 /// <param name="Program">The program.</param>
-/// <param name="Servers">containers, native, or none.</param>
+/// <param name="Servers">One of the <see cref="ServerKinds"/>.</param>
 /// <param name="Folder">The name of the folder that takes the results.</param>
 /// <param name="Choice">What xunit is told to choose.</param>
 internal sealed record Part(TestProgram Program, string Servers, string Folder, IReadOnlyList<string> Choice)

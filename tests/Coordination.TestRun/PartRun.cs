@@ -36,7 +36,6 @@ internal sealed class PartRun(string results, TimeSpan limit, Func<string, Task<
             start.ArgumentList.Add(argument);
         var owner = ResourceNames.NewOwner();
         start.Environment[ResourceNames.OwnerVariable] = owner;
-        start.Environment["COORDINATION_TEST_SERVERS"] = part.Servers;
         foreach (var (name, value) in await servers(part.Servers))
             start.Environment[name] = value;
         foreach (var (name, value) in part.Environment)

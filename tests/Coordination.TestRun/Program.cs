@@ -6,9 +6,10 @@ using Coordination.TestRun;
 const string Usage = """
     Coordination.TestRun quick [PROJECT]               builds and runs the server-free tests of the changed projects, or of this one
     Coordination.TestRun short SERVERS                 the quick server-free tests, and the smoke tests on these servers
+    Coordination.TestRun check                         the tests of structure and pages, and the quick server-free tests
     Coordination.TestRun unit                          what needs no server
     Coordination.TestRun ordinary SERVERS [SERVERS]    everything on the first kind (containers, native), what depends on a server's version or start on the second
-    Coordination.TestRun full SERVERS [PART]           the long forms, or one of them
+    Coordination.TestRun full SERVERS [SUITE]          the extended suites, or one of them
     Coordination.TestRun unsteady SERVERS NAME…        these tests, twenty times each
     Coordination.TestRun requirements                  each requirement with its tests, from the last run
     A final "--shard I/N" selects every Nth program, beginning with the Ith.
@@ -23,7 +24,12 @@ if (args is [.. var command, "--shard", var shard])
     (args, programs) = (command, TestProgram.Shard(programs, shard));
 var shortRun = args is ["short", ..] ? new ShortRun(root, programs) : null;
 programs = shortRun?.Programs ?? programs;
-var results = Path.Combine(root, "artifacts", "test-results", args is ["quick" or "short" or "unit" or "unsteady", ..] ? args[0] : "full");
+var results = Path.Combine(
+    root,
+    "artifacts",
+    "test-results",
+    args is ["quick" or "short" or "check" or "unit" or "unsteady", ..] ? args[0] : "full"
+);
 if (args is ["requirements"])
     return Requirements.Tell(ProjectResult.ReadAll([results]));
 
@@ -35,6 +41,8 @@ if (args is ["quick", ..])
 }
 if (programs.FirstOrDefault(program => !File.Exists(program.File)) is { } unbuilt)
     return Refuse($"There is no {unbuilt.File}: add its project to Coordination.sln, and let ./test.sh build it.");
+
+// The limit only ends a program that hangs. Host.Tests takes over 15 minutes on a slow machine, where it shares two cores with two other programs.
 var seconds = args is ["full", ..] ? 7_200 : 2_400;
 if (
     Environment.GetEnvironmentVariable("COORDINATION_TEST_LIMIT") is { Length: > 0 } given
@@ -46,26 +54,27 @@ if (
 await using var servers = new SharedServers(root, configuration, hostNetwork: shortRun is null);
 try
 {
-    IReadOnlyList<Phase>? phases = args switch
+    var running = args switch
     {
-        ["quick", ..] or ["unit"] => Schedule.Unit(programs),
-        ["short", var kind] => Schedule.ShortRun(programs, kind),
-        ["ordinary", var first] => Schedule.Ordinary(programs, first),
-        ["ordinary", var first, var second] => Schedule.Ordinary(programs, first, second, await servers.AreAlikeAsync(first, second)),
-        ["full", var kind] => Schedule.Full(programs, kind),
-        ["full", var kind, var name] => Schedule.Full(programs, kind, name),
-        ["unsteady", var kind, _, ..] => Schedule.Repeated(programs, kind, args[2..]),
+        ["quick", ..] or ["unit"] => RunAsync(Schedule.Unit(programs)),
+        ["check"] => RunAsync(Schedule.Check(programs)),
+        ["short", var kind] => RunAsync(Schedule.ShortRun(programs, kind)),
+        ["ordinary", var first] => RunAsync(Schedule.Ordinary(programs, first)),
+        ["ordinary", var first, var second] => RunAsync(
+            Schedule.Ordinary(programs, first, second, await servers.AreAlikeAsync(first, second))
+        ),
+        ["full", var kind] => RunSuitesAsync(ExtendedSuite.All, kind),
+        ["full", var kind, var name] when ExtendedSuite.All.FirstOrDefault(suite => suite.Name == name) is { } suite => RunSuitesAsync(
+            [suite],
+            kind
+        ),
+        ["unsteady", var kind, _, ..] => RunAsync(Schedule.Repeated(programs, kind, args[2..])),
         _ => null,
     };
-    if (phases is null)
+    if (running is null)
         return Refuse(Usage);
 
-    if (Directory.Exists(results))
-        Directory.Delete(results, recursive: true);
-    var runs = new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync) { CleanUp = servers.CleanUpAsync });
-
-    // --unsteady looks for flaky tests, so it retries no failure.
-    var verdict = await runs.RunAsync(phases, secondChance: args[0] != "unsteady");
+    var verdict = await running;
     string[] omitted = shortRun is null
         ? []
         : [$"{await shortRun.CountOmittedAsync(verdict.Results)} test methods are left to ./test.sh --all and --full"];
@@ -76,6 +85,35 @@ try
 catch (ServerUnavailableException unavailable)
 {
     return Refuse($"test.sh: {unavailable.Message}");
+}
+
+Task<Verdict> RunAsync(IReadOnlyList<Phase> phases)
+{
+    ClearResults();
+    return RunPhasesAsync(phases);
+}
+
+Task<Verdict> RunSuitesAsync(IReadOnlyList<ExtendedSuite> suites, string kind)
+{
+    ClearResults();
+    return new ExtendedRun(
+        root,
+        suite => RunPhasesAsync(Schedule.Extended(programs, kind, suite)),
+        () => servers.VersionsAsync(ServerKinds.Newest)
+    ).RunAsync(suites, kind);
+}
+
+// --unsteady looks for flaky tests, so it retries no failure.
+Task<Verdict> RunPhasesAsync(IReadOnlyList<Phase> phases) =>
+    new TestRuns(new PartRun(results, TimeSpan.FromSeconds(seconds), servers.AddressesAsync) { CleanUp = servers.CleanUpAsync }).RunAsync(
+        phases,
+        secondChance: args[0] != "unsteady"
+    );
+
+void ClearResults()
+{
+    if (Directory.Exists(results))
+        Directory.Delete(results, recursive: true);
 }
 
 static int Refuse(string why)

@@ -96,6 +96,9 @@ internal sealed record TestResult(string Name, string Method, string Outcome, do
     private const string Requirement = "req=";
     private const string OfKind = "kind=";
 
+    /// <summary>What the test wrote to its output.</summary>
+    public string Output { get; init; } = "";
+
     public IEnumerable<string> Requirements => Values(Requirement);
 
     /// <summary>What a failure of this test would be a finding about; null for a test like any other.</summary>
@@ -120,7 +123,10 @@ internal sealed record TestResult(string Name, string Method, string Outcome, do
                 .Replace("\\n", "\n", StringComparison.Ordinal)
                 .Trim(),
             [.. test.Descendants("trait").Select(trait => $"{trait.Attribute("name")?.Value}={trait.Attribute("value")?.Value}")]
-        );
+        )
+        {
+            Output = (test.Element("output")?.Value ?? "").Replace("\\n", "\n", StringComparison.Ordinal),
+        };
 
     private IEnumerable<string> Values(string name) =>
         Traits.Where(trait => trait.StartsWith(name, StringComparison.Ordinal)).Select(trait => trait[name.Length..]);

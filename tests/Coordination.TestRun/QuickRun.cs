@@ -24,7 +24,7 @@ internal sealed class QuickRun(string root)
         var untested = files.Where(file => !AffectedTests.IsOfPage(file) && AffectedTests.OfFile(file, all).Count == 0).ToList();
         if (untested.Count > 0)
             Console.WriteLine(
-                $"only ./test.sh --all checks {string.Join(", ", untested.Take(5))}{(untested.Count > 5 ? " and others" : "")}"
+                $"only ./test.sh --check and --all check {string.Join(", ", untested.Take(5))}{(untested.Count > 5 ? " and others" : "")}"
             );
         if (files.Any(AffectedTests.IsOfPage) && !await TestPageAsync())
             return ([], 1);
@@ -46,12 +46,9 @@ internal sealed class QuickRun(string root)
     /// <summary>The files that differ from the last commit or, if none does, those that the last commit changed. Null outside a Git work tree.</summary>
     public async Task<IReadOnlyList<string>?> ChangedFilesAsync()
     {
-        if (await GitAsync("diff", "--name-only", "--no-renames", "--relative", "-z", "HEAD") is not { } changed)
-            return null;
-        string[] uncommitted = [.. changed, .. await GitAsync("ls-files", "--others", "--exclude-standard", "-z") ?? []];
-        return uncommitted.Length > 0
-            ? uncommitted
-            : await GitAsync("diff", "--name-only", "--no-renames", "--relative", "-z", "HEAD~", "HEAD") ?? [];
+        var git = new Git(root);
+        var uncommitted = await git.UncommittedFilesAsync();
+        return uncommitted is { Count: 0 } ? await git.FilesOfLastCommitAsync() ?? [] : uncommitted;
     }
 
     /// <summary>Builds the programs in one invocation, so that the projects they share are checked once.</summary>
@@ -79,23 +76,5 @@ internal sealed class QuickRun(string root)
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { WorkingDirectory = root })!;
         await process.WaitForExitAsync();
         return process.ExitCode == 0;
-    }
-
-    private async Task<string[]?> GitAsync(params string[] arguments)
-    {
-        if (!Path.Exists(Path.Combine(root, ".git")))
-            return null;
-        using var git = Process.Start(
-            new ProcessStartInfo("git", arguments)
-            {
-                WorkingDirectory = root,
-                UseShellExecute = false,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            }
-        )!;
-        var printed = await Task.WhenAll(git.StandardOutput.ReadToEndAsync(), git.StandardError.ReadToEndAsync());
-        await git.WaitForExitAsync();
-        return git.ExitCode == 0 ? printed[0].Split('\0', StringSplitOptions.RemoveEmptyEntries) : null;
     }
 }

@@ -3,8 +3,8 @@ namespace Coordination.TestRun;
 /// <summary>
 /// Which tests run where, and beside which others. Their traits decide:
 /// needs=servers, needs=browser and needs=containers say what a test cannot do without; run=alone that it measures time or kills processes;
-/// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that long form only.
-/// Only the short run reads the tier: it includes a server test with tier=smoke, and omits a server-free test with tier=ci.
+/// depends=server-version that another version of a server may make it end otherwise, depends=server-start that the way a server is started may; long=NAME that it belongs to that extended suite only.
+/// The short run includes a server test with tier=smoke, and omits a server-free test with tier=ci or tier=check. --check omits only tier=ci.
 /// </summary>
 internal static class Schedule
 {
@@ -17,11 +17,13 @@ internal static class Schedule
     private const string Shared = "run!=alone";
     private const string Alone = "run=alone";
     private const string AnyServer = "needs!=containers";
-    private const string NativeServers = "native";
 
     /// <summary>Only what needs no server and no browser.</summary>
-    public static IReadOnlyList<Phase> Unit(IReadOnlyList<TestProgram> programs) =>
-        [SideBySideWith("without servers", programs, "none", "unit", Short, "needs!=servers", "needs!=browser")];
+    public static IReadOnlyList<Phase> Unit(IReadOnlyList<TestProgram> programs) => [WithoutServers(programs)];
+
+    /// <summary>The quick server-free tests of every project, except for those of the packages, which build other programs.</summary>
+    public static IReadOnlyList<Phase> Check(IReadOnlyList<TestProgram> programs) =>
+        [WithoutServers([.. programs.Where(program => program.Name != "Coordination.Packages.Tests")], "tier!=ci")];
 
     /// <summary>The smoke tests, which come first so that a server that cannot start is reported early, and the quick server-free tests.</summary>
     public static IReadOnlyList<Phase> ShortRun(IReadOnlyList<TestProgram> programs, string servers)
@@ -33,7 +35,7 @@ internal static class Schedule
             {
                 Expects = [.. smoke.Parts.Select(part => part.Program.Name)],
             },
-            SideBySideWith("without servers", programs, "none", "unit", Short, "needs!=servers", "needs!=browser", "tier!=ci"),
+            WithoutServers(programs, "tier!=ci", "tier!=check"),
         ];
     }
 
@@ -48,7 +50,7 @@ internal static class Schedule
         bool alike = false
     )
     {
-        string[] here = first == NativeServers ? [Short, AnyServer] : [Short];
+        string[] here = first == ServerKinds.Native ? [Short, AnyServer] : [Short];
         string[] there = [Short, AnyServer, alike ? "depends=server-start" : "depends=server-version"];
         TestProgram[] idle = [.. programs.Where(program => program.IsIdle)];
         TestProgram[] busy = [.. programs.Where(program => !program.IsIdle)];
@@ -70,7 +72,7 @@ internal static class Schedule
                 "alone, mostly waiting",
                 Waiting,
                 [
-                    .. first == NativeServers ? [] : Parts(idle, first, first + "-engine", [.. here, Alone, "needs=containers"]),
+                    .. first == ServerKinds.Native ? [] : Parts(idle, first, first + "-engine", [.. here, Alone, "needs=containers"]),
                     .. Parts(idle, first, first + "-alone", [.. here, Alone, AnyServer, "depends!=server-version"]),
                     .. Parts(idle, first, first + "-versions", [.. here, Alone, AnyServer, "depends=server-version"]),
                     .. Parts(idle, second, second + "-alone", [.. there, Alone]),
@@ -84,24 +86,22 @@ internal static class Schedule
         ];
     }
 
-    /// <summary>The long forms, or the one of this name; null where there is none.</summary>
-    public static IReadOnlyList<Phase>? Full(IReadOnlyList<TestProgram> programs, string servers, string? name = null)
-    {
-        if (name is not null && name != NativeServers && LongForm.All.All(form => form.Name != name))
-            return null;
-        return
-        [
-            .. from form in LongForm.All
-            where (name is null || name == form.Name) && !(form.NeedsContainers && servers == NativeServers)
-            from program in programs
-            where program.Name == form.Program
-            select new Phase(form.Name, AtOnce: 1, [new Part(program, servers, form.Name, form.Choice) { Environment = form.Environment }])
-            {
-                Expects = [program.Name],
-            },
-            .. name == NativeServers || (name is null && servers != NativeServers) ? WithServers(programs, NativeServers) : [],
-        ];
-    }
+    /// <summary>The phases of an extended suite.</summary>
+    public static IReadOnlyList<Phase> Extended(IReadOnlyList<TestProgram> programs, string servers, ExtendedSuite suite) =>
+        suite.Name switch
+        {
+            ExtendedSuite.Native => Again(programs, ServerKinds.Native, suite.Name, "needs=servers"),
+            ExtendedSuite.Newest => OnNewest(programs, servers == ServerKinds.Running ? servers : ServerKinds.Newest),
+            _ =>
+            [
+                .. from selection in suite.Selections
+                where !(selection.NeedsContainers && servers == ServerKinds.Native)
+                from program in programs
+                where program.Name == selection.Program
+                let part = new Part(program, servers, suite.Name, selection.Choice) { Environment = selection.Environment }
+                select new Phase(suite.Name, AtOnce: 1, [part]) { Expects = [program.Name] },
+            ],
+        };
 
     /// <summary>Tests of these names, twenty times.</summary>
     public static IReadOnlyList<Phase> Repeated(IReadOnlyList<TestProgram> programs, string servers, IReadOnlyList<string> names)
@@ -135,11 +135,24 @@ internal static class Schedule
         ];
     }
 
-    // Everything that has to do with a server.
-    private static Phase[] WithServers(IReadOnlyList<TestProgram> programs, string servers) =>
+    private static Phase WithoutServers(IReadOnlyList<TestProgram> programs, params string[] conditions) =>
+        SideBySideWith("without servers", programs, ServerKinds.None, "unit", [Short, "needs!=servers", "needs!=browser", .. conditions]);
+
+    private static Phase[] OnNewest(IReadOnlyList<TestProgram> programs, string servers)
+    {
+        string[] possible = servers == ServerKinds.Running ? ["depends!=server-start"] : [];
+        return
         [
-            SideBySideWith("side by side", programs, servers, servers, Short, AnyServer, "needs=servers", Shared),
-            OneByOne("alone", programs, servers, servers + "-alone", Short, AnyServer, "needs=servers", Alone),
+            .. Again(programs, servers, "newest", ["depends=server-version", .. possible]),
+            .. Again(programs, servers, "newest-smoke", ["tier=smoke", "needs=servers", "depends!=server-version", .. possible]),
+        ];
+    }
+
+    /// <summary>Repeats regular tests on servers that are not containers.</summary>
+    private static Phase[] Again(IReadOnlyList<TestProgram> programs, string servers, string folder, params string[] conditions) =>
+        [
+            SideBySideWith($"{folder}, side by side", programs, servers, folder, [Short, AnyServer, Shared, .. conditions]),
+            OneByOne($"{folder}, alone", programs, servers, folder + "-alone", [Short, AnyServer, Alone, .. conditions]),
         ];
 
     private static Phase SideBySideWith(

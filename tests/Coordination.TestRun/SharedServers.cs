@@ -13,27 +13,15 @@ internal sealed class SharedServers(string root, string configuration, bool host
     /// <summary>What tells a test program of them. They are started when they are first asked for.</summary>
     public async Task<IReadOnlyDictionary<string, string>> AddressesAsync(string kind)
     {
-        if (kind == "none")
-            return new Dictionary<string, string>(StringComparer.Ordinal);
-        Task<Running> started;
-        lock (gate)
-        {
-            if (!kinds.TryGetValue(kind, out started!))
-                kinds[kind] = started = Running.StartAsync(
-                    kind == "native" ? ServerMode.Native : ServerMode.Containers,
-                    root,
-                    configuration,
-                    hostNetwork
-                );
-        }
-        var running = await started;
-        return new Dictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["COORDINATION_TEST_RABBITMQ"] = running.Rabbit.Amqp.ToString(),
-            ["COORDINATION_TEST_RABBITMQ_MANAGEMENT"] = running.Rabbit.Management.ToString(),
-            ["COORDINATION_TEST_RABBITMQ_CONTAINER"] = running.Rabbit.Container ?? "",
-            ["COORDINATION_TEST_POSTGRES"] = running.Postgres.ConnectionString,
-        };
+        var variables = ServerKinds.VariablesOf(kind, root);
+        if (kind == ServerKinds.None)
+            return variables;
+        var (rabbit, postgres) = await OfKind(kind);
+        variables["COORDINATION_TEST_RABBITMQ"] = rabbit.Amqp.ToString();
+        variables["COORDINATION_TEST_RABBITMQ_MANAGEMENT"] = rabbit.Management.ToString();
+        variables["COORDINATION_TEST_RABBITMQ_CONTAINER"] = rabbit.Container ?? "";
+        variables["COORDINATION_TEST_POSTGRES"] = postgres.ConnectionString;
+        return variables;
     }
 
     /// <summary>
@@ -53,7 +41,9 @@ internal sealed class SharedServers(string root, string configuration, bool host
             // A native server's databases are on disk, where dropping them takes minutes and frees no memory.
             await Task.WhenAll(
                 rabbit.RemoveVirtualHostsAsync(owner, CancellationToken.None),
-                kind == "native" ? Task.CompletedTask : postgres.RemoveDatabasesAsync(owner, CancellationToken.None)
+                kind is ServerKinds.Native or ServerKinds.Newest
+                    ? Task.CompletedTask
+                    : postgres.RemoveDatabasesAsync(owner, CancellationToken.None)
             );
         }
         catch (Exception failure)
@@ -65,16 +55,12 @@ internal sealed class SharedServers(string root, string configuration, bool host
     /// <summary>Whether both kinds are RabbitMQ and PostgreSQL of the same versions.</summary>
     public async Task<bool> AreAlikeAsync(string one, string other)
     {
-        var versions = new List<string>();
-        await Task.WhenAll(AddressesAsync(one), AddressesAsync(other));
-        foreach (var kind in new[] { one, other })
-        {
-            var running = await kinds[kind];
-            versions.Add($"RabbitMQ {await running.Rabbit.VersionAsync()}, PostgreSQL {await running.Postgres.VersionAsync()}");
-            Console.WriteLine($"  {kind}: {versions[^1]}");
-        }
+        var versions = await Task.WhenAll(VersionsAsync(one), VersionsAsync(other));
         return versions[0] == versions[1];
     }
+
+    /// <summary>Asks the servers of a kind for their versions.</summary>
+    public async Task<string> VersionsAsync(string kind) => await (await OfKind(kind)).VersionsAsync();
 
     /// <summary>
     /// Containers are left to the resource reaper, which removes them as soon as this program has ended.
@@ -83,11 +69,23 @@ internal sealed class SharedServers(string root, string configuration, bool host
     {
         foreach (var (kind, started) in kinds)
         {
-            if (!started.IsCompletedSuccessfully || (kind != "native" && TestcontainersSettings.ResourceReaperEnabled))
+            if (!started.IsCompletedSuccessfully || (kind == ServerKinds.Containers && TestcontainersSettings.ResourceReaperEnabled))
                 continue;
             var running = await started;
+            if (kind == ServerKinds.Running)
+                await running.Postgres.UninstallAsync(CancellationToken.None);
             await running.Rabbit.DisposeAsync();
             await running.Postgres.DisposeAsync();
+        }
+    }
+
+    private Task<Running> OfKind(string kind)
+    {
+        lock (gate)
+        {
+            if (!kinds.TryGetValue(kind, out var started))
+                kinds[kind] = started = Running.StartAsync(kind, root, configuration, hostNetwork);
+            return started;
         }
     }
 
@@ -95,19 +93,33 @@ internal sealed class SharedServers(string root, string configuration, bool host
     {
         private const int LongestCause = 160;
 
-        public static async Task<Running> StartAsync(ServerMode mode, string root, string configuration, bool hostNetwork)
+        public static async Task<Running> StartAsync(string kind, string root, string configuration, bool hostNetwork)
         {
+            var ct = CancellationToken.None;
+            var mode = kind == ServerKinds.Containers ? ServerMode.Containers : ServerMode.Native;
+            var installation = ServerKinds.InstallationOf(kind, root);
             // Testcontainers would fall back to another engine than the one that DOCKER_HOST names.
-            if (mode == ServerMode.Containers && !await DockerEngine.AnswersAsync(CancellationToken.None))
+            if (mode == ServerMode.Containers && !await DockerEngine.AnswersAsync(ct))
                 throw new ServerUnavailableException("the Docker engine does not answer: start it, or run ./test.sh --native.");
-            var rabbit = StartAsync("RabbitMQ", () => RabbitServer.StartAsync(mode, shared: true, CancellationToken.None, hostNetwork));
+            var rabbit = StartAsync(
+                "RabbitMQ",
+                () =>
+                    kind == ServerKinds.Running
+                        ? TestServers.Rabbit(ct)
+                        : RabbitServer.StartAsync(mode, shared: true, ct, hostNetwork, installation)
+            );
             var postgres = StartAsync(
                 "PostgreSQL",
-                () => PostgresServer.StartAsync(mode, shared: true, durable: false, CancellationToken.None, hostNetwork)
+                () =>
+                    kind == ServerKinds.Running
+                        ? TestServers.Postgres(ct)
+                        : PostgresServer.StartAsync(mode, shared: true, durable: false, ct, hostNetwork, installation)
             );
             // Making the tables takes longer than most of what is tested on them.
-            await (await postgres).InstallAsync(database => MigrateAsync(root, configuration, database), CancellationToken.None);
-            return new Running(await rabbit, await postgres);
+            await (await postgres).InstallAsync(database => MigrateAsync(root, configuration, database), ct);
+            var running = new Running(await rabbit, await postgres);
+            Console.WriteLine($"  {kind}: {await running.VersionsAsync()}");
+            return running;
 
             async Task<T> StartAsync<T>(string server, Func<Task<T>> start)
             {
@@ -120,19 +132,30 @@ internal sealed class SharedServers(string root, string configuration, bool host
                     var log = Path.Combine("artifacts", "test-results", $"{server}-start.log");
                     Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, log))!);
                     await File.WriteAllTextAsync(Path.Combine(root, log), failure.ToString());
-                    throw new ServerUnavailableException(Explain(server, mode, failure, log), failure);
+                    throw new ServerUnavailableException(Explain(server, kind, failure, log), failure);
                 }
             }
         }
 
-        private static string Explain(string server, ServerMode mode, Exception failure, string log)
+        public async Task<string> VersionsAsync() => $"RabbitMQ {await Rabbit.VersionAsync()}, PostgreSQL {await Postgres.VersionAsync()}";
+
+        private static string Explain(string server, string kind, Exception failure, string log)
         {
             var cause = failure.Message.Split(["\n", ". "], StringSplitOptions.None)[0].Trim().TrimEnd('.', ':');
             if (cause.Length > LongestCause)
                 cause = cause[..LongestCause] + "…";
-            return mode == ServerMode.Containers
-                ? $"{server} did not start in a container ({cause}; details in {log}): check that Docker can pull and run images, or run ./test.sh --native."
-                : $"{server} did not start as a local process ({cause}; details in {log}): repair its installation, or start a Docker engine and run ./test.sh --containers.";
+            var details = $"({cause}; details in {log})";
+            return kind switch
+            {
+                ServerKinds.Containers =>
+                    $"{server} did not start in a container {details}: check that Docker can pull and run images, or run ./test.sh --native.",
+                ServerKinds.Running =>
+                    $"{server} does not answer {details}: check the variables COORDINATION_TEST_RABBITMQ, COORDINATION_TEST_RABBITMQ_MANAGEMENT and COORDINATION_TEST_POSTGRES.",
+                ServerKinds.Newest =>
+                    $"{server} did not start from artifacts/newest-servers {details}: delete that folder to install it again. Under root, the user nobody must be able to read it.",
+                _ =>
+                    $"{server} did not start as a local process {details}: repair its installation, or start a Docker engine and run ./test.sh --containers.",
+            };
         }
 
         private static async Task MigrateAsync(string root, string configuration, string database)

@@ -10,10 +10,10 @@ internal sealed record TestProgram(string Name, string File)
     private static readonly string[] Longest =
     [
         "Coordination.Monitor.Browser.Tests",
+        "Coordination.Host.Tests",
         "Coordination.Monitor.Tests",
         "Coordination.Sagas.Tests",
         "Coordination.EndToEnd.Tests",
-        "Coordination.Host.Tests",
         "Coordination.Workers.Tests",
         "Coordination.Packages.Tests",
         "Coordination.Compatibility.Tests",

@@ -23,6 +23,20 @@ public sealed class The_schedule_of_a_run
             .ShouldNotContain(filter => filter.Contains("tier", StringComparison.Ordinal));
 
     [Theory]
+    [InlineData(ServerKinds.Containers, ServerKinds.Newest, true)]
+    [InlineData(ServerKinds.Running, ServerKinds.Running, false)]
+    public void Of_the_newest_versions_starts_servers_only_where_it_has_installed_them(string given, string used, bool startsServers)
+    {
+        var suite = ExtendedSuite.All.Single(one => one.Name == ExtendedSuite.Newest);
+
+        var part = Schedule.Extended(ThisProgram, given, suite).SelectMany(phase => phase.Parts).ShouldHaveSingleItem();
+
+        part.Servers.ShouldBe(used);
+        part.Choice[1].ShouldContain("(depends=server-version)");
+        part.Choice[1].Contains("(depends!=server-start)", StringComparison.Ordinal).ShouldBe(!startsServers);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(4)]
     [InlineData(9)]

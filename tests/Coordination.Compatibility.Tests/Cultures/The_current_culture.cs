@@ -4,7 +4,7 @@ using Coordination.Compatibility.Tests.Rooms;
 
 namespace Coordination.Compatibility.Tests.Cultures;
 
-[Trait("tier", "ci")]
+[Trait("tier", "check")]
 public sealed class The_current_culture
 {
     // The analyzer runs in the compiler, whose assemblies it needs to load.

@@ -26,6 +26,9 @@ public sealed class The_release_script : IDisposable
         for stub in stubs/dotnet stubs/docker $tests/Programs/compile.sh tests/Coordination.Stored.Maker/make.sh; do
           write $stub '#!/bin/sh' 'echo "${0##*/} $*"' && chmod +x $stub
         done
+        git add . && git commit -qm work
+        record() { printf 'suite\tresult\tcommit\nfaults\tpassed\t%s\nlocks\t%s\t%s' "$tested" "$1" "$2" >tests/extended-suites.tsv; }
+        tested=$(git rev-parse --short=8 HEAD) && record passed $tested
         git add . && git commit -qm release && git rev-parse HEAD
         """;
 
@@ -43,12 +46,12 @@ public sealed class The_release_script : IDisposable
         output.ShouldContain("-class *.Names.Settings");
         output.ShouldContain($"make.sh {commit[..8]}");
         output.ShouldContain($"compile.sh {commit} 0.9 Shop");
-        (await OutputAsync("cat $releases")).ShouldContain($"[\"0.9.1\"] = \"{commit}\",\n        }};");
+        (await OutputAsync("cat $releases")).ShouldContain($"[\"0.9.2\"] = \"{commit}\",\n        }};");
         (
             await OutputAsync("git tag --points-at HEAD; cat $api.{Shipped,Shipped.Kept,Unshipped}.txt *.props *.md src/Shop/*.json")
         ).ShouldBe(
             $"""
-            v0.9.1
+            v0.9.2
             #nullable enable
             Shop.Cart
             Shop.Older
@@ -60,7 +63,7 @@ public sealed class The_release_script : IDisposable
             <PreviousRelease>{commit}</PreviousRelease>
             ## 0.10.N (unreleased)
 
-            ## 0.9.1 (2027-01-15)
+            ## 0.9.2 (2027-01-15)
 
             Commit `{commit[..8]}`.
             "Coordination.Client": "[0.10.0, )"
@@ -73,7 +76,11 @@ public sealed class The_release_script : IDisposable
     [InlineData("touch notes.txt", "uncommitted changes")]
     [InlineData("git rm -qr $tests/Programs/0.9 && git commit -qm remove", "Programs/0.9 has no program")]
     [InlineData("echo >CHANGELOG.md && git commit -qam clear", "no heading \"## 0.9.N (unreleased)\"")]
-    [InlineData("git tag v0.9.1", "v0.9.1 already exists")]
+    [InlineData("git tag v0.9.2", "v0.9.2 already exists")]
+    [InlineData("record failed $tested && git commit -qam failed", "failed last: locks.")]
+    [InlineData("record 'not recorded' - && git commit -qam new", "failed last: locks.")]
+    [InlineData("record passed $(git rev-parse HEAD~2) && git commit -qam old", "no pass since the previous release")]
+    [InlineData("record passed $(git commit-tree -m other -p HEAD HEAD^{tree}) && git commit -qam other", "failed last: locks.")]
     public async Task Refuses_before_it_changes_anything(string change, string reason)
     {
         await OutputAsync($"{Repository}\n{change}");

@@ -4,7 +4,7 @@ namespace Coordination.Compatibility.Tests.Rooms;
 /// A folder is a room that may use only what lies below it. docs/code.md has the order. Two folders that use each other are one room in two places, and nobody can say
 /// where something new belongs.
 /// </summary>
-[Trait("tier", "ci")]
+[Trait("tier", "check")]
 public sealed class The_folders_of_a_project
 {
     public static TheoryData<string> Projects() => [.. Source.Projects()];

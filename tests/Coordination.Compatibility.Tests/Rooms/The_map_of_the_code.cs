@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Coordination.Compatibility.Tests.Rooms;
 
 /// <summary>docs/code.md: a table of the projects with their rooms, each after those it uses.</summary>
-[Trait("tier", "ci")]
+[Trait("tier", "check")]
 public sealed class The_map_of_the_code
 {
     private static readonly string[] NoRooms = ["Migrations", "PublicAPI", "Samples", "Schemas", "web", "obj"];

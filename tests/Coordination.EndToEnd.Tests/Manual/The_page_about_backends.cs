@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.EndToEnd.Tests.Manual;
 
 /// <summary>The code of docs/guides/backends.md and the texts that it quotes, in one process on SQLite.</summary>
-[Trait("tier", "ci")]
+[Trait("tier", "check")]
 public sealed class The_page_about_backends : IAsyncLifetime
 {
     private const string Good = "Order A-17 is on its way.";

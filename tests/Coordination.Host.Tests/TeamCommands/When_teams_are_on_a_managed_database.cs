@@ -6,7 +6,8 @@ using Npgsql;
 
 namespace Coordination.Host.Tests.TeamCommands;
 
-[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09"), Trait("depends", "server-version")]
+[Trait("needs", "servers"), Trait("kind", "security"), Trait("req", "REG-09")]
+[Trait("depends", "server-version"), Trait("depends", "server-start")]
 [Collection(WithTwoInstallations.Name)]
 public sealed class When_teams_are_on_a_managed_database(TwoInstallations servers)
 {

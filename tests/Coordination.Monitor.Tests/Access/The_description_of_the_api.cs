@@ -8,7 +8,7 @@ using Coordination.Testing;
 namespace Coordination.Monitor.Tests.Access;
 
 /// <summary>The OpenAPI document is committed. After it changes, <c>npm run types</c> generates the page's types from it.</summary>
-[Trait("tier", "ci")]
+[Trait("tier", "check")]
 public sealed class The_description_of_the_api
 {
     private static readonly JsonSerializerOptions Laid = new() { WriteIndented = true };

@@ -5,11 +5,20 @@ namespace Coordination.Testing;
 /// <param name="userName">The superuser.</param>
 /// <param name="password">The superuser's password.</param>
 /// <param name="durable">Whether it flushes to disk.</param>
+/// <param name="installation">Where its programs are.</param>
 /// <param name="standbyOf">The port of the primary it begins as a copy of; null: it begins empty.</param>
-internal sealed class NativePostgres(int port, string userName, string password, bool durable, int? standbyOf = null) : IServerNode
+internal sealed class NativePostgres(
+    int port,
+    string userName,
+    string password,
+    bool durable,
+    NativeInstallation installation,
+    int? standbyOf = null
+) : IServerNode
 {
-    private readonly NativeProcess process = new("postgres", "postgres", stopSignal: "INT"); // INT is "fast": clients are not waited for.
-    private readonly string binaries = FindBinaries();
+    // INT is "fast": clients are not waited for.
+    private readonly NativeProcess process = new("postgres", installation.UserOr("postgres"), stopSignal: "INT");
+    private readonly string binaries = installation.Prefix is { } prefix ? Path.Combine(prefix, "bin") : FindBinaries();
 
     private string Data => Path.Combine(process.Folder, "data");
 

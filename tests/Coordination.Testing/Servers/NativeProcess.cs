@@ -152,8 +152,9 @@ internal sealed class NativeProcess(string name, string user, string stopSignal)
     private ProcessStartInfo Info(string[] command)
     {
         // These servers refuse root; setpriv is part of every Debian and Ubuntu.
+        var group = user == "nobody" ? "nogroup" : user;
         string[] full = System.Environment.IsPrivilegedProcess
-            ? ["setpriv", $"--reuid={user}", $"--regid={user}", "--init-groups", "--", .. command]
+            ? ["setpriv", $"--reuid={user}", $"--regid={group}", "--init-groups", "--", .. command]
             : command;
         var info = new ProcessStartInfo(full[0], full[1..])
         {

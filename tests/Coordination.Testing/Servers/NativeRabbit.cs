@@ -6,10 +6,11 @@ namespace Coordination.Testing;
 /// A private RabbitMQ node from the installed package: its own name, ports, folder, cookie and epmd (Erlang's name
 /// server), so that it never meets a system-wide broker.
 /// </summary>
-internal sealed class NativeRabbit(int port, int managementPort, string userName, string password) : IServerNode
+internal sealed class NativeRabbit(int port, int managementPort, string userName, string password, NativeInstallation installation)
+    : IServerNode
 {
-    private readonly NativeProcess process = new("rabbitmq", "rabbitmq", stopSignal: "TERM");
-    private readonly string binaries = FindBinaries();
+    private readonly NativeProcess process = new("rabbitmq", installation.UserOr("rabbitmq"), stopSignal: "TERM");
+    private readonly string binaries = installation.Prefix is { } prefix ? Path.Combine(prefix, "lib/rabbitmq/sbin") : FindBinaries();
 
     public async Task StartAsync(CancellationToken ct)
     {
@@ -55,12 +56,13 @@ internal sealed class NativeRabbit(int port, int managementPort, string userName
             """
         );
         var plugins = process.Write("enabled_plugins", "[rabbitmq_management].\n");
+        var erlang = installation.Prefix is { } prefix ? $"{prefix}/bin:" : "";
         var nameServerPort = FreePort.Next().ToString(CultureInfo.InvariantCulture);
         foreach (
             var (key, value) in new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 ["HOME"] = folder,
-                ["PATH"] = $"{binaries}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["PATH"] = $"{binaries}:{erlang}{Environment.GetEnvironmentVariable("PATH")}",
                 ["LC_ALL"] = "C.UTF-8",
                 ["ERL_EPMD_PORT"] = nameServerPort,
                 ["ERL_EPMD_ADDRESS"] = "127.0.0.1",

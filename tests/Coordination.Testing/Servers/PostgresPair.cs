@@ -23,8 +23,8 @@ public sealed class PostgresPair : IAsyncDisposable
     {
         if (mode == ServerMode.Native)
         {
-            primary = new NativePostgres(primaryPort, User, password, durable: false);
-            standby = new NativePostgres(standbyPort, User, password, durable: false, standbyOf: primaryPort);
+            primary = new NativePostgres(primaryPort, User, password, durable: false, NativeInstallation.Current);
+            standby = new NativePostgres(standbyPort, User, password, durable: false, NativeInstallation.Current, standbyOf: primaryPort);
             return;
         }
 

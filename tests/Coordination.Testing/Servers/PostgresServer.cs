@@ -86,12 +86,21 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Makes the database that <see cref="NewInstallationAsync"/> copies.</summary>
     public async Task InstallAsync(Func<string, Task> migrate, CancellationToken ct)
     {
+        await UninstallAsync(ct);
         await using (var connection = new NpgsqlConnection(ConnectionString))
         {
             await connection.OpenAsync(ct);
             await ExecuteAsync(connection, $"create database {Installation}", ct);
         }
         await migrate(new NpgsqlConnectionStringBuilder(ConnectionString) { Database = Installation }.ConnectionString);
+    }
+
+    /// <summary>Drops that database, on a server that outlives the test run.</summary>
+    internal async Task UninstallAsync(CancellationToken ct)
+    {
+        await using var connection = new NpgsqlConnection(ConnectionString);
+        await connection.OpenAsync(ct);
+        await ExecuteAsync(connection, $"drop database if exists {Installation} with (force)", ct);
     }
 
     /// <summary>What the server says it is, for example <c>17.2</c>.</summary>
@@ -176,7 +185,8 @@ public sealed class PostgresServer : IAsyncDisposable
         bool shared,
         bool durable,
         CancellationToken ct,
-        bool hostNetwork = false
+        bool hostNetwork = false,
+        NativeInstallation? installation = null
     )
     {
         const string user = "coordination";
@@ -197,7 +207,7 @@ public sealed class PostgresServer : IAsyncDisposable
                     .WithCommand(["-c", "max_connections=500", .. Settings(durable)])
                     .Build()
             ),
-            _ => new NativePostgres(port, user, password, durable),
+            _ => new NativePostgres(port, user, password, durable, installation ?? NativeInstallation.Current),
         };
         var address = $"Host=127.0.0.1;Port={port};Username={user};Password={password};Database=postgres;Pooling=false;Timeout=15";
         var server = new PostgresServer(started, shared, address);

@@ -182,7 +182,13 @@ public sealed class RabbitServer : IAsyncDisposable
             )
             : Node;
 
-    internal static async Task<RabbitServer> StartAsync(ServerMode mode, bool shared, CancellationToken ct, bool hostNetwork = false)
+    internal static async Task<RabbitServer> StartAsync(
+        ServerMode mode,
+        bool shared,
+        CancellationToken ct,
+        bool hostNetwork = false,
+        NativeInstallation? installation = null
+    )
     {
         const string user = "coordination";
         var password = Guid.NewGuid().ToString("N");
@@ -204,7 +210,7 @@ public sealed class RabbitServer : IAsyncDisposable
                     .WithPortBinding(managementPort, 15672)
                     .Build()
             ),
-            _ => new NativeRabbit(port, managementPort, user, password),
+            _ => new NativeRabbit(port, managementPort, user, password, installation ?? NativeInstallation.Current),
         };
         var server = new RabbitServer(
             started,

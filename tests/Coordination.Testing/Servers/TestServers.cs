@@ -79,8 +79,8 @@ public static class TestServers
             "native" => ServerMode.Native,
             null => await DockerEngine.AnswersAsync(CancellationToken.None) ? ServerMode.Containers : ServerMode.Native,
             "none" => throw new ServerUnavailableException(
-                "This test asks for a server, but COORDINATION_TEST_SERVERS is \"none\" because only tests without servers are run. "
-                    + "Mark the test or its class with [Trait(\"needs\", \"servers\")]."
+                "This test needs a server to be started, but COORDINATION_TEST_SERVERS is \"none\". Mark the test or its class with "
+                    + "[Trait(\"needs\", \"servers\")], and with [Trait(\"depends\", \"server-start\")] if running servers are not enough."
             ),
             var other => throw new ServerUnavailableException(
                 $"COORDINATION_TEST_SERVERS is \"{other}\"; it may be containers, native, none or unset."

@@ -1,0 +1,82 @@
+name: Extended suites
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: The seed of a run to repeat. Empty for a fresh one.
+
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    name: ./test.sh --full ${{ matrix.suite }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        suite:
+          - faults
+          - matrix
+          - ballots
+          - budgets
+          - backends
+          - locks
+          - broker
+          - step
+          - properties
+          - replay
+          - simulation
+          - versions
+          - day
+          - compose
+          - overlap
+          - mcp
+          - packages
+          - native
+          - newest
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # The suite "versions" builds earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 22
+      - if: matrix.suite == 'newest'
+        name: Install micromamba
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+          echo "$RUNNER_TEMP/micromamba/bin" >>"$GITHUB_PATH"
+      - name: Run the suite
+        env:
+          SEED: ${{ inputs.seed }}
+        run: |
+          # Suites count up from the seed, so the seeds of two runs are far apart.
+          export COORDINATION_SEED=${SEED:-$((GITHUB_RUN_NUMBER % 9000 * 100000 + 100000))}
+          echo "COORDINATION_SEED=$COORDINATION_SEED ./test.sh --full ${{ matrix.suite }}" | tee -a "$GITHUB_STEP_SUMMARY"
+          ./test.sh --full ${{ matrix.suite }}
+      - name: Save the recorded result
+        if: ${{ !cancelled() }}
+        # Without context lines, the patches of all suites apply to one checkout.
+        run: git diff --unified=0 -- tests/extended-suites.tsv docs/reference/guarantees.md >"$RUNNER_TEMP/result.patch"
+      - uses: actions/upload-artifact@v7
+        if: ${{ !cancelled() }}
+        with:
+          name: result-${{ matrix.suite }}
+          path: ${{ runner.temp }}/result.patch
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: logs-${{ matrix.suite }}
+          path: |
+            artifacts/test-results
+            artifacts/fault-reports

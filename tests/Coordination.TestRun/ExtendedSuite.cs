@@ -1,0 +1,120 @@
+using Coordination.Testing;
+
+namespace Coordination.TestRun;
+
+/// <summary>Tests that take too long for every commit. Each suite runs by itself, in under an hour.</summary>
+/// <param name="Name">The argument of <c>./test.sh --full</c>.</param>
+/// <param name="Description">What the suite does, as the help and the manual show it.</param>
+/// <param name="Selections">Its tests. The suites that repeat regular tests on other servers have none.</param>
+internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyList<SuiteSelection> Selections)
+{
+    /// <summary>Repeats every test that needs a server on native servers.</summary>
+    public const string Native = "native";
+
+    /// <summary>Repeats the tests that depend on a server's version, and the smoke tests, on the newest tested versions.</summary>
+    public const string Newest = "newest";
+
+    private const string Faults = "Faults";
+    private const string EndToEnd = "EndToEnd";
+
+    public static readonly IReadOnlyList<ExtendedSuite> All =
+    [
+        new("faults", "100,000 messages and 200 random faults", [Fleets("A_fleet_under_faults")]),
+        new(
+            "matrix",
+            "1,000 processes killed around effects and child runs",
+            [Fleets("Effects_of_killed_processes", "Trees_of_killed_processes", "A_step_of_twelve_effects_killed_at_each")]
+        ),
+        new("ballots", "1,000 hosts killed during ballots", [Fleets("Ballots_of_killed_hosts")]),
+        new("budgets", "100 spenders, 5,000 model calls and killed workers under shared budgets", [Fleets("Budgets_of_killed_workers")]),
+        new("backends", "512 steps on a hidden rate limit, and an outage with restarted workers", [Fleets("Workers_that_share_a_backend")]),
+        new("locks", "three minutes of kills and freezes among the holders of locks", [Fleets("Locks_of_killed_and_frozen_processes")]),
+        new(
+            "broker",
+            "a broker outage of ten minutes",
+            [Classes(EndToEnd, "A_broker_that_is_away").With("COORDINATION_FAULTS_BROKER_DOWN_SECONDS", "600")]
+        ),
+        new("step", "a step of five minutes", [Marked(EndToEnd, "long=step").With("COORDINATION_LONG_STEP_SECONDS", "300")]),
+        new(
+            "properties",
+            "30,000 random histories of runs and ballots, and more cases of the other property tests",
+            [
+                Marked("Sagas", "kind=counterexample").With(TestSize.Variable, "30000"),
+                Classes(EndToEnd, "Sealed_votes", "The_refund_case").With(TestSize.Variable, "30000"),
+                Classes("Host", "When_a_policy_is_tried").With(TestSize.Variable, "30000"),
+                Classes("TestHost", "When_a_build_is_checked").With(TestSize.Variable, "30000"),
+                Classes("Models", "Any_conversation").With("COORDINATION_CONVERSATIONS", "15"),
+            ]
+        ),
+        new(
+            "replay",
+            "3,000 random agent programs, suspended and replayed",
+            [Classes("Models", "Any_program").With("COORDINATION_REPLAY_PROGRAMS", "3000")]
+        ),
+        new(
+            "simulation",
+            "simulated crashes and reordered messages, and every planted bug",
+            // Two cores simulate about three seeds a second, so more would not fit into the suite's hour. Fresh seeds add up over the weeks.
+            [Classes("Simulation", "When_everything_fails", "When_a_bug_is_planted").With("SIMULATION_SEEDS", "5000")]
+        ),
+        new("versions", "processes of each release beside the current version", [Marked(Faults, "long=versions")]),
+        new("day", "worker outages, overload and mixed versions", [Marked(Faults, "long=day").With("COORDINATION_FAULTS", "long")]),
+        new(
+            "compose",
+            "the manual's commands that need Docker Compose or minutes",
+            [Marked("Packages", "long=compose").With("COORDINATION_COMPOSE", "1")]
+        ),
+        new(
+            "overlap",
+            "slow variants of regular tests: killed processes, a frozen broker node, the monitor in every theme and width",
+            [
+                Marked("Testing", "long=overlap"),
+                Marked(EndToEnd, "long=overlap"),
+                Marked("Packages", "long=overlap"),
+                Marked("Telemetry", "long=overlap"),
+                Marked("Edges", "long=overlap") with
+                {
+                    NeedsContainers = true,
+                },
+                Marked("Monitor.Browser", "long=overlap"),
+            ]
+        ),
+        new("mcp", "the MCP conformance suite and the TypeScript client", [Marked("Mcp.Server", "long=mcp")]),
+        new("packages", "two builds of one commit, compared", [Marked("Packages", "long=packages").With("COORDINATION_PACK_TWICE", "1")]),
+        new(Native, "all broker and database tests on native servers", []),
+        new(Newest, "the tests that depend on a server's version, on PostgreSQL 18 and RabbitMQ 4.2", []),
+    ];
+
+    /// <summary>Whether all of the suite's tests can run on this kind of server.</summary>
+    public bool IsCompleteOn(string servers) =>
+        servers switch
+        {
+            ServerKinds.Running => false,
+            ServerKinds.Native => !Selections.Any(selection => selection.NeedsContainers),
+            _ => true,
+        };
+
+    private static SuiteSelection Fleets(params string[] classes) => Classes(Faults, classes).With("COORDINATION_FAULTS", "long");
+
+    private static SuiteSelection Classes(string project, params string[] classes) =>
+        new($"Coordination.{project}.Tests", [.. classes.SelectMany(name => new[] { "-class", $"*.{name}" })]);
+
+    private static SuiteSelection Marked(string project, string trait) => new($"Coordination.{project}.Tests", Part.Where(trait));
+}
+
+/// <summary>The tests that one program contributes to an extended suite.</summary>
+/// <param name="Program">The test program.</param>
+/// <param name="Choice">The filter arguments for xunit.</param>
+internal sealed record SuiteSelection(string Program, IReadOnlyList<string> Choice)
+{
+    public IReadOnlyDictionary<string, string> Environment { get; private init; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Whether it is left out on native servers.</summary>
+    public bool NeedsContainers { get; init; }
+
+    public SuiteSelection With(string variable, string value) =>
+        this with
+        {
+            Environment = new Dictionary<string, string>(Environment, StringComparer.Ordinal) { [variable] = value },
+        };
+}
