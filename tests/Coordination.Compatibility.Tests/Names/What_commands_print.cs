@@ -53,6 +53,8 @@ public sealed partial class What_commands_print(Served served) : IDisposable
         await SchedulesAsync();
         await McpAsync();
         await RegistryAsync();
+        await ErasureAsync();
+        await RestoreAsync();
 
         if (Released.Accepting)
             What_is_typed.Commands.Except(printed.Keys).Except(NotCaptured).ShouldBeEmpty("A release needs the output of each command.");
