@@ -13,7 +13,7 @@ internal static class Child
 {
     public const string Ready = "ready";
 
-    /// <summary>The input line that starts the work of <see cref="WaitSeeds.BeforeDeploymentAsync"/>.</summary>
+    /// <summary>The input line that starts the work of the first deployment.</summary>
     public const string BeforeDeployment = "before-deployment";
 
     /// <param name="parts">What it holds. The one with the services submits the work.</param>
@@ -34,7 +34,8 @@ internal static class Child
                 // Who is told to stop has a minute for it, and is killed before.
                 workers.CancelGrace = TimeSpan.FromMinutes(1);
                 workers.ClaimWait = TimeSpan.Zero;
-            }
+            },
+            parts.HasFlag(Part.Services) ? services => services.AddErasureClient() : null
         );
         if (parts.HasFlag(Part.Services))
             await app.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
@@ -54,22 +55,32 @@ internal static class Child
             await connection.OpenAsync();
             while (Console.ReadLine() is { } line)
             {
-                using var seeds = new Seeds(app, place.Pace);
-                var waits = new WaitSeeds(app, place, connection, seeds.Work.Waits);
+                var work = File.Exists(place.Work)
+                    ? StoredWork.Read(place.Work)
+                    : new StoredWork
+                    {
+                        Release = "",
+                        Runs = [],
+                        Ballots = [],
+                    };
+                var waits = new WaitSeeds(app, place, connection, work.Waits);
+                var typed = new TypedSeeds(app, connection, work.TypedWork);
+                using var seeds = new Seeds(app, place.Pace, work);
                 if (line == BeforeDeployment)
                 {
                     await waits.BeforeDeploymentAsync();
+                    await typed.BeforeDeploymentAsync();
                 }
                 else
                 {
-                    seeds.Work.Waits.AddRange(StoredWork.Read(place.Work).Waits);
                     await seeds.SowAsync();
                     // On servers the line is the connection string of the team that submits.
                     if (servers is not [])
                         await seeds.SowOnServersAsync(line);
                     await waits.AfterDeploymentAsync();
+                    await typed.AfterDeploymentAsync();
                 }
-                seeds.Work.Write(place.Work);
+                work.Write(place.Work);
                 Console.WriteLine(Ready);
             }
         }

@@ -10,20 +10,12 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>Brings one run or ballot into each state in which a process can leave it.</summary>
-internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
+internal sealed class Seeds(WebApplication app, Pace pace, StoredWork work) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private readonly HttpClient monitor = new() { BaseAddress = new Uri($"{app.Urls.First()}/coordination/api/v1/") };
     private readonly RunClient runs = app.Services.GetRequiredService<RunClient>();
     private readonly BallotClient ballots = app.Services.GetRequiredService<BallotClient>();
-
-    public StoredWork Work { get; } =
-        new()
-        {
-            Release = "",
-            Runs = [],
-            Ballots = [],
-        };
 
     public void Dispose() => monitor.Dispose();
 
@@ -74,12 +66,12 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
     {
         await using var team = new ServiceCollection().AddCoordinationClient(submitter).BuildServiceProvider();
         var refund = new Refund("team-submitted", "final", "recorded");
-        Work.Runs[refund.Order] = await team.GetRequiredService<RunClient>().SubmitAsync(PlanOf(refund));
+        work.Runs[refund.Order] = await team.GetRequiredService<RunClient>().SubmitAsync(PlanOf(refund));
         await StoppedAsync(refund.Order);
 
         await RunAsync("answered", "keyed", Pace.Later);
         await BallotAsync("cast", Pace.Later);
-        Work.Runs["queued"] = await runs.SubmitAsync(
+        work.Runs["queued"] = await runs.SubmitAsync(
             PlanOf(new Refund("queued", "keyed", ""), "night"),
             new SubmitOptions { Requester = "shop", Tenant = Teams.NightTenant }
         );
@@ -129,7 +121,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
     }
 
     private async Task SubmitAsync(RunPlan plan) =>
-        Work.Runs[plan.Name] = await runs.SubmitAsync(plan, new SubmitOptions { Requester = "shop" });
+        work.Runs[plan.Name] = await runs.SubmitAsync(plan, new SubmitOptions { Requester = "shop" });
 
     /// <summary>A parent that is suspended until its remaining child runs end.</summary>
     private async Task ParentAsync(string name)
@@ -138,7 +130,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
         foreach (var child in ParentAgent.Children.Where(child => child.Stop.Length > 0))
             await StoppedAsync(child.Order);
         foreach (var child in (await DetailAsync(name)).GetProperty("children").GetProperty("rows").EnumerateArray())
-            Work.Runs[child.GetProperty("name").GetString()!] = child.GetProperty("runId").GetGuid();
+            work.Runs[child.GetProperty("name").GetString()!] = child.GetProperty("runId").GetGuid();
         await RunIsAsync("child-completed", "completed");
         await StepSaysAsync(name, "waits for");
     }
@@ -156,7 +148,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
                 timeout: TimeSpan.FromHours(2)
             );
         await SubmitAsync(plan.Within(TimeSpan.FromDays(1)).Build());
-        await (stop.Length > 0 ? StoppedAsync(name) : runs.WaitAsync(Work.Runs[name], Patience));
+        await (stop.Length > 0 ? StoppedAsync(name) : runs.WaitAsync(work.Runs[name], Patience));
     }
 
     /// <summary>A stop that has ended, and one that holds a run.</summary>
@@ -165,16 +157,16 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
         const string Note = "vouchers are printed twice";
         var stops = app.Services.GetRequiredService<StopClient>();
         await stops.ResumeAsync((await stops.StopAsync(StopTarget.Agent("refund"), "ann", "false alarm")).Stop.Id, "ann");
-        Work.Stops[name] = (await stops.StopAsync(StopTarget.Tool("voucher"), "ann", Note)).Stop.Id;
+        work.Stops[name] = (await stops.StopAsync(StopTarget.Tool("voucher"), "ann", Note)).Stop.Id;
         await SubmitAsync(PlanOf(new Refund(name, "voucher", "")));
         await StepSaysAsync(name, Note);
     }
 
     private async Task ResolveAsync(string name)
     {
-        var doubt = (await app.Services.GetRequiredService<EffectClient>().ListAsync(Work.Runs[name], "indoubt")).Single();
+        var doubt = (await app.Services.GetRequiredService<EffectClient>().ListAsync(work.Runs[name], "indoubt")).Single();
         await runs.AnswerAsync(
-            Work.Runs[name],
+            work.Runs[name],
             "pay",
             doubt.QuestionId,
             new
@@ -197,7 +189,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
                 new
                 {
                     kind = "run.cancel",
-                    targets = new[] { new { run = Work.Runs[name] } },
+                    targets = new[] { new { run = work.Runs[name] } },
                     reason = "ordered twice",
                 }
             ),
@@ -211,7 +203,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
 
     private async Task BallotAsync(string name, string stop = "", string until = "voting", string[]? flags = null)
     {
-        Work.Ballots[name] = await ballots.OpenAsync(
+        work.Ballots[name] = await ballots.OpenAsync(
             new BallotRequest
             {
                 Policy = "refund",
@@ -223,7 +215,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
             }
         );
         await Eventually.Until(
-            async () => (await ballots.GetAsync(Work.Ballots[name]))?.Status == until,
+            async () => (await ballots.GetAsync(work.Ballots[name]))?.Status == until,
             Patience,
             $"{name} to be {until}"
         );
@@ -234,7 +226,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
     /// <summary>A submission that could not be handled.</summary>
     private async Task ParkAsync(string name)
     {
-        var id = Work.Runs[name] = Guid.CreateVersion7();
+        var id = work.Runs[name] = Guid.CreateVersion7();
         var submission = new SubmitRun
         {
             RunId = id,
@@ -262,7 +254,7 @@ internal sealed class Seeds(WebApplication app, Pace pace) : IDisposable
 
     private Task StoppedAsync(string name) => Eventually.Until(() => pace.Stopped.Contains(name), Patience, $"{name} to stop");
 
-    private Task<JsonElement> DetailAsync(string name) => monitor.GetFromJsonAsync<JsonElement>($"runs/{Work.Runs[name]}");
+    private Task<JsonElement> DetailAsync(string name) => monitor.GetFromJsonAsync<JsonElement>($"runs/{work.Runs[name]}");
 
     private Task StepSaysAsync(string name, string note) =>
         Eventually.Until(

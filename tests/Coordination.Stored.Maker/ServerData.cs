@@ -33,8 +33,10 @@ internal static class ServerData
         var night = await teams.StartAsync("night", Part.Night, place, "--agents=night", $"--tenant={Teams.NightTenant}");
         var (_, submitter) = await teams.AddAsync(StoredTeam.Submitter, default);
         await teams.AddAsync("desk", default, "--for-people");
-        var depot = await teams.AddAsync("depot", Part.Waiters, "--agents=waiter,sleeper,versioned", "--locks=account/");
-        var waiters = await Victim.StartAsync(Part.Waiters, place, depot.Broker, depot.Database);
+        const Part Depot = Part.Waiters | Part.Typed;
+        var types = $"--agents=waiter,sleeper,versioned,{string.Join(',', TypedAgents.Types)}";
+        var depot = await teams.AddAsync("depot", Depot, types, "--locks=account/");
+        var waiters = await Victim.StartAsync(Depot, place, depot.Broker, depot.Database);
         await Tool.RunAsync(
             Path.Combine(AppContext.BaseDirectory, "coordination"),
             new() { ["Coordination__Database"] = database },
@@ -48,7 +50,7 @@ internal static class ServerData
         await services.TellAsync(Child.BeforeDeployment);
         await services.UntilReadyAsync();
         await waiters.KillAsync();
-        waiters = await Victim.StartAsync(Part.Waiters | Part.Redeployed, place, depot.Broker, depot.Database);
+        waiters = await Victim.StartAsync(Depot | Part.Redeployed, place, depot.Broker, depot.Database);
         await services.TellAsync(submitter);
         await services.UntilReadyAsync();
         await waiters.KillAsync();

@@ -55,10 +55,13 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
             await ReadFeedAsync(wait);
     }
 
-    private static RunPlan PlanOf(WaitCase input)
+    private static RunPlan PlanOf(WaitCase input, bool isStrict = false)
     {
-        var plan = Plan.Named($"{input}")
-            .Step("work", input.Cause == "no-compatible-worker" ? "versioned" : "waiter", input, timeout: TimeSpan.FromHours(2));
+        var (plan, timeout) = (Plan.Named($"{input}"), TimeSpan.FromHours(2));
+        if (isStrict)
+            plan.AddStep("work", TypedAgents.Waiter, input, new() { Timeout = timeout });
+        else
+            plan.Step("work", input.Cause == "no-compatible-worker" ? "versioned" : "waiter", input, timeout: timeout);
         plan = input switch
         {
             { Cause: "lock", Variant: "run" } => plan.Records(Interruption.Account).RunLocks(Interruption.Account),
@@ -124,19 +127,19 @@ internal sealed class WaitSeeds(WebApplication app, Place place, DbConnection da
         Replace(wait);
     }
 
+    /// <summary>Alternates strict and default replay, so that each cause and each variant has both without doubling the cases.</summary>
     private async Task<List<StoredWait>> SubmitVariantsAsync(params string[] causes)
     {
         var submitted = new List<StoredWait>();
         foreach (var input in causes.SelectMany(cause => Variants.Select(variant => new WaitCase(cause, variant))))
-            submitted.Add(await SubmitAsync(input));
+            submitted.Add(await SubmitAsync(input, isStrict: input.Cause != "no-compatible-worker" && waits.Count % 2 == 1));
         return submitted;
     }
 
-    private async Task<StoredWait> SubmitAsync(WaitCase input, DateTimeOffset? startAt = null)
+    private async Task<StoredWait> SubmitAsync(WaitCase input, DateTimeOffset? startAt = null, bool isStrict = false)
     {
-        waits.Add(
-            new StoredWait(input, await runs.SubmitAsync(PlanOf(input), new SubmitOptions { Requester = "shop", StartAt = startAt }))
-        );
+        var run = await runs.SubmitAsync(PlanOf(input, isStrict), new SubmitOptions { Requester = "shop", StartAt = startAt });
+        waits.Add(new StoredWait(input, run) { IsStrict = isStrict });
         return waits[^1];
     }
 

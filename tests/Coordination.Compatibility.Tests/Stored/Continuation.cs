@@ -114,7 +114,8 @@ internal sealed class Continuation : IAsyncDisposable
     public async Task<IReadOnlyList<string>> FaultsAsync(CancellationToken ct)
     {
         var faults = new List<string>();
-        foreach (var (name, run) in work.Runs.Concat(work.Waits.Select(wait => KeyValuePair.Create($"{wait.Case}", wait.RunId))))
+        var waits = work.Waits.Select(wait => KeyValuePair.Create($"{wait.Case}", wait.RunId));
+        foreach (var (name, run) in work.Runs.Concat(waits).Concat(work.TypedWork.Runs))
         {
             if ((await Effects.VerifyAsync(run, ct)).Fault is { } fault)
                 faults.Add($"{name}: {fault}");

@@ -3,13 +3,14 @@ using System.Data.Common;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Coordination.Compatibility.Tests.Stored;
 
 /// <summary>
-/// Moves the ends of journaled sleeps and message waits, and recomputes the hash chains as release 0.3 does. Values that an agent has seen stay unchanged.
+/// Moves the ends of journaled sleeps and message waits, and recomputes the hash chains as releases 0.3 and 0.4 do. Values that an agent has seen stay unchanged.
 /// </summary>
-internal static class JournalClock
+internal static partial class JournalClock
 {
     private static readonly string[] Hashed = (
         "run_id kind step_id compensating attempt epoch worker at definition tool class effect_key args_hash args status result code detail "
@@ -36,13 +37,19 @@ internal static class JournalClock
                 if (tool.StartsWith("await:", StringComparison.Ordinal))
                     record["args"] = Encoding.UTF8.GetBytes(Clock.Moved(Encoding.UTF8.GetString((byte[])record["args"]), seconds));
             }
+            if (record["result"] is byte[] history && (record["kind"] is "intent" || record["tool"] is "history"))
+            {
+                var moved = SleepRequest().Replace(Encoding.UTF8.GetString(history), sleep => Clock.Moved(sleep.Value, seconds));
+                record["result"] = Encoding.UTF8.GetBytes(moved);
+            }
             record["run_id"] = Guid.Parse($"{record["run_id"]}");
             var seq = (long)record["seq"];
             hash = SHA256.HashData([.. seq == 1 ? new byte[32] : hash, .. BigEndian(seq), .. Digest(record)]);
             await connection.ExecuteAsync(
-                $"UPDATE {journal} SET detail = @detail, args = @args, hash = @hash WHERE {database.IsRow}",
+                $"UPDATE {journal} SET detail = @detail, args = @args, result = @result, hash = @hash WHERE {database.IsRow}",
                 ("detail", record["detail"]),
                 ("args", record["args"]),
+                ("result", record["result"]),
                 ("hash", hash),
                 ("row", record["address"])
             );
@@ -76,4 +83,8 @@ internal static class JournalClock
         BinaryPrimitives.WriteInt64BigEndian(bytes, number);
         return bytes;
     }
+
+    /// <summary>A sleep in a step's history. Its value is the end of the sleep.</summary>
+    [GeneratedRegex("""\{"type":"request","kind":"sleep"[^}]*\}""", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
+    private static partial Regex SleepRequest();
 }

@@ -78,7 +78,7 @@ internal sealed class StoredSqlite : StoredDatabase
         return new Guards(connection, string.Join(";\n", triggers.Select(trigger => trigger.Sql)));
     }
 
-    /// <summary>By their names: SQLite has no type for them.</summary>
+    /// <summary>By their names: SQLite has no type for them. <c>conversation.history_from</c> is the number of a turn.</summary>
     public override async Task<IReadOnlyList<string>> MomentsAsync()
     {
         await using var connection = await OpenAsync();
@@ -87,6 +87,7 @@ internal sealed class StoredSqlite : StoredDatabase
             SELECT t.name || '.' || c.name FROM sqlite_master AS t, pragma_table_info(t.name) AS c
             WHERE t.type = 'table' AND c.type = 'INTEGER' AND (c.name IN ('at', 'day', 'period_start', 'period_end')
               OR c.name GLOB '*_at' OR c.name GLOB '*_until' OR c.name GLOB '*_from' OR c.name GLOB '*since')
+              AND (t.name, c.name) <> ('conversation', 'history_from')
             """,
             row => row.GetString(0)
         );

@@ -76,6 +76,7 @@ public abstract class Stored_work
         await database.SendQueuedAsync(seconds);
 
         await Task.WhenAll(
+            work.TypedWork.Runs.Count > 0 ? new TypedWork(today, database, Cancel).FinishAsync() : Task.CompletedTask,
             today.AnswerAsync("asked", "account", "DE-4711", Cancel),
             today.ResolveAsync("doubtful", Cancel),
             today.ResolveAsync("unsure", Cancel),
@@ -170,10 +171,12 @@ public abstract class Stored_work
         var budgets = host.Services.GetRequiredService<BudgetClient>();
         foreach (var wait in database.Work.Waits.Where(wait => wait.Reason == "budget"))
             (await budgets.HeldRunsAsync($"run:{wait.RunId}", Cancel)).ShouldBe([wait.RunId]);
+        var reserved = 0.25m * database.Work.Waits.Count(wait => wait is { Case.Cause: "crash", IsStrict: false });
         await Eventually.Until(
-            async () => await budgets.FindAsync("agent:waiter/month", Cancel) is { LimitUsd: 100m, ReservedUsd: 0.75m },
+            async () =>
+                await budgets.FindAsync("agent:waiter/month", Cancel) is { LimitUsd: 100m } budget && budget.ReservedUsd == reserved,
             TimeSpan.FromSeconds(20),
-            "only the three interrupted calls to have reservations",
+            "only the interrupted calls to have reservations",
             Cancel
         );
         using var monitor = new HttpClient { BaseAddress = new Uri(host.Urls.First()) };
@@ -203,15 +206,20 @@ public abstract class Stored_work
         await using var connection = await database.OpenAsync();
         (await MarkerScan.FindAsync(connection, "DE-4711")).ShouldNotBeEmpty();
 
-        foreach (var id in work.Runs.Values.Concat(work.Ballots.Values).Concat(work.Waits.Select(wait => wait.RunId)))
+        Guid[] all = [.. work.Runs.Values, .. work.Ballots.Values, .. work.Waits.Select(wait => wait.RunId), .. work.TypedWork.Runs.Values];
+        foreach (var id in all)
         {
             var result = await erasure.EraseRunAsync(id, new ErasureOptions { IncludeDetached = true }, Cancel);
             result.Refusals.ShouldBeEmpty();
             result.Faults.ShouldBeEmpty();
         }
 
-        (await MarkerScan.FindAsync(connection, "DE-4711")).ShouldBeEmpty();
-        (await MarkerScan.FindAsync(connection, "\"order\":\"completed\"")).ShouldBeEmpty();
+        string[] markers = ["DE-4711", "\"order\":\"completed\"", ChatAgent.Key, StoredTypedWork.Contents[..20]];
+        (await MarkerScan.RowsAsync(connection))
+            .SelectMany(row => row)
+            .Where(cell => markers.Any(marker => cell.Value.Contains(marker, StringComparison.OrdinalIgnoreCase)))
+            .Select(cell => cell.Key)
+            .ShouldBeEmpty();
         (await today.FaultsAsync(Cancel)).ShouldBeEmpty();
         foreach (var id in work.Runs.Values)
             (await today.AskAsync($"runs/{id}")).GetRawText().ShouldContain("\"erasedAt\":\"");

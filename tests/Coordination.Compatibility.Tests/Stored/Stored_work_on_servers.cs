@@ -25,7 +25,9 @@ public sealed class Stored_work_on_servers : Stored_work
 
     private protected override async Task FinishUpgradeAsync(StoredDatabase database, Func<Task<ErasureResult>> erase)
     {
-        string.Concat((await erase()).Refusals).ShouldContain("migrate --finish");
+        // The data of release 0.4 and later has split runs already.
+        if (database.Work.TypedWork.Runs.Count == 0)
+            string.Concat((await erase()).Refusals).ShouldContain("migrate --finish");
         await TypeAsync(database, "migrate", "--finish");
     }
 

@@ -122,7 +122,10 @@ internal sealed class WaitResults(Continuation today, StoredWork work, Cancellat
                     if (wait.Case.Cause is "budget" or "crash")
                         await CheckBudgetAsync($"run:{wait.RunId}", [wait]);
                 }
-                await CheckBudgetAsync("agent:waiter/month", waits.Where(wait => wait.Case.Cause != "no-compatible-worker"));
+                await CheckBudgetAsync(
+                    "agent:waiter/month",
+                    waits.Where(wait => !wait.IsStrict && wait.Case.Cause != "no-compatible-worker")
+                );
                 return true;
             },
             Patience,

@@ -23,10 +23,13 @@ internal enum Part
 
     /// <summary>Agents that use the features of release 0.3.</summary>
     Waiters = 16,
-    All = Services | Agents | Night | Letters | Waiters,
 
-    /// <summary>Gives the agent type <c>versioned</c> a definition that cannot continue its earlier steps.</summary>
+    /// <summary>Gives the agent type <c>versioned</c> a definition that cannot continue its earlier steps, and changes the courier's prompt.</summary>
     Redeployed = 32,
+
+    /// <summary>Agents that use the features of release 0.4. They need <see cref="Waiters"/> in the same process.</summary>
+    Typed = 64,
+    All = Services | Agents | Night | Letters | Waiters | Typed,
 }
 
 /// <summary>A program as a user writes it, the same for the process that made the data and for the one that goes on with it.</summary>
@@ -44,6 +47,7 @@ internal static class Installation
         "waiter",
         "sleeper",
         "versioned",
+        .. TypedAgents.Types,
         .. Voter.All,
     ];
 
@@ -87,6 +91,13 @@ internal static class Installation
             builder.Services.AddAgent<WaitingAgent>("waiter", agent => (agent.Concurrency, agent.KeepPrompts) = (32, true));
             builder.Services.AddAgent<SleepingAgent>("sleeper");
             builder.Services.AddAgent<WaitingAgent>("versioned", agent => agent.Definition = parts.HasFlag(Part.Redeployed) ? "v2" : "v1");
+        }
+        if (parts.HasFlag(Part.Typed))
+        {
+            var deployment = parts.HasFlag(Part.Redeployed) ? 2 : 1;
+            builder.Services.AddSingleton(new Deployment(pace.IsMaking ? deployment : 3));
+            builder.Services.AddAgent<WaitingAgent>(TypedAgents.Waiter).AddAgent<CourierAgent>(TypedAgents.Courier);
+            builder.Services.AddAgent<ChatAgent>(TypedAgents.Chat).AddAgent<PackerAgent>(TypedAgents.Packer);
         }
         if (parts != Part.Services)
             builder.Services.ConfigureWorkers(workers ?? (_ => { }));

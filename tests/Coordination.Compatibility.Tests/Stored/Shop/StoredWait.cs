@@ -5,6 +5,9 @@ namespace Coordination.Compatibility.Tests.Stored;
 /// <summary>A run of <see cref="WaitingAgent"/> as the release left it.</summary>
 internal sealed record StoredWait(WaitCase Case, Guid RunId)
 {
+    /// <summary>Whether its agent has strict replay.</summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>The reason in <c>coord_v1_waits</c>, or null if the step was not waiting.</summary>
     public string? Reason { get; init; }
 

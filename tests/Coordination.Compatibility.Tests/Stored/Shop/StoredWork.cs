@@ -30,7 +30,10 @@ internal sealed record StoredWork
     /// <summary>The runs of <see cref="WaitingAgent"/>, in the order of their submission. They are not among <see cref="Runs"/>.</summary>
     public List<StoredWait> Waits { get; init; } = [];
 
-    /// <summary>The lines of their <see cref="CallLog"/>.</summary>
+    /// <summary>Empty before release 0.4. Its runs are not among <see cref="Runs"/>.</summary>
+    public StoredTypedWork TypedWork { get; init; } = new();
+
+    /// <summary>The lines of the <see cref="CallLog"/>.</summary>
     public IReadOnlyList<string> Calls { get; init; } = [];
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
