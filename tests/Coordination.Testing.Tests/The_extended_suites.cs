@@ -93,7 +93,12 @@ public sealed class The_extended_suites : IDisposable
 
     private async Task<string> ShellAsync(string commands)
     {
-        var start = new ProcessStartInfo("sh", ["-c", commands]) { WorkingDirectory = clone.FullName, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("sh", ["-c", commands])
+        {
+            WorkingDirectory = clone.FullName,
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        };
         using var shell = Process.Start(start)!;
         var output = await shell.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await shell.WaitForExitAsync(TestContext.Current.CancellationToken);

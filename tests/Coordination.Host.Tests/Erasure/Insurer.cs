@@ -2,7 +2,6 @@ using System.Data.Common;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Monitor;
-using Coordination.Persistence;
 using Coordination.Sagas.Consensus;
 using Coordination.Testing;
 using Coordination.Workers;
