@@ -47,6 +47,7 @@ HELP
 
 steps=(api names data workers program version changelog tag)
 compatibility=tests/Coordination.Compatibility.Tests
+suite_results=tests/extended-suites.tsv
 
 fail() {
   echo "release.sh: $*" >&2
@@ -89,20 +90,32 @@ require_heading() {
   grep -qxF "$heading" CHANGELOG.md || fail "CHANGELOG.md has no heading \"$heading\"."
 }
 
-# is_new COMMIT: whether the commit is part of this release and not of the previous one.
-is_new() {
-  git merge-base --is-ancestor "$1" "$commit" 2>/dev/null && ! git merge-base --is-ancestor "$1" "$(released_property PreviousRelease)"
+# Prints why the recorded result of a suite does not count for this release, or nothing if it counts.
+fault_of_result() {
+  local result tested
+  IFS=$'\t' read -r _ result tested _ < <(grep -a "^$1"$'\t' "$suite_results" | tr -d '\r' && echo) || true
+  if [ -z "$result" ]; then
+    echo "no tab-separated line"
+  elif [ "$(grep -ac "^$1"$'\t' "$suite_results")" != 1 ]; then
+    echo "several lines"
+  elif [ "$result" != passed ]; then
+    echo "$result"
+  elif ! [[ $tested =~ ^[0-9a-f]{7,40}$ ]] || ! git merge-base --is-ancestor "$tested" "$commit" 2>/dev/null; then
+    echo "passed at $tested, which is not in this history"
+  elif git merge-base --is-ancestor "$tested" "$(released_property PreviousRelease)"; then
+    echo "no pass since the previous release"
+  fi
 }
 
 require_extended_suites() {
-  local results=tests/extended-suites.tsv suite result tested stale=
-  [ -f $results ] || fail "$results is missing."
-  while IFS=$'\t' read -r suite result tested _; do
-    [ -n "$suite" ] || continue
-    if [ "$result" != passed ] || ! is_new "$tested"; then stale+=" $suite"; fi
-  done < <(tail -n +2 $results | tr -d '\r' && echo)
-  [ -z "$stale" ] ||
-    fail "These extended suites have no pass since the previous release, or failed last:$stale. Run './test.sh --full SUITE' for each, and commit $results."
+  local suites suite fault faults=
+  suites=$(./test.sh --help | sed -n 's/^ \{20\}\([a-z]\{1,\}\) .*/\1/p')
+  [ -n "$suites" ] || fail "./test.sh --help lists no extended suite."
+  for suite in $suites; do
+    fault=$(fault_of_result "$suite")
+    [ -z "$fault" ] || faults+=$'\n'"  $suite: $fault"
+  done
+  [ -z "$faults" ] || fail "$suite_results lacks a pass of these suites. Run './test.sh --full SUITE' for each, and commit the results.$faults"
 }
 
 check_preconditions() {

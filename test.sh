@@ -19,8 +19,8 @@ The following options make a Release build with the analyzers and the monitor's 
 Node.js, ShellCheck and, except for --check and --unit, Chromium, its fonts, PgBouncer, promtool and Python's pika with apt-get
 if these are missing.
 
-  --check         what to run before a commit: formatting, an incremental build of every project, and the tests of the
-                  code's structure, of the manual's pages and the other quick tests that need no server
+  --check         what to run before a commit, in about five minutes: formatting, an incremental build of every project, the
+                  tests of the code's structure and of the manual's pages, and every other quick test that needs no server
   --all           every test except the extended suites, in 30 to 60 minutes; the servers are chosen as for the short run
   --containers    --all in containers; fails without a Docker engine
   --native        --all on private server processes, without the tests that need containers
@@ -58,7 +58,7 @@ if these are missing.
                   "newest" installs its servers into artifacts/newest-servers with micromamba, from conda-forge. If
                   COORDINATION_TEST_RABBITMQ and COORDINATION_TEST_POSTGRES name running servers, it uses those instead,
                   omits the tests that start a server, and records nothing. See CONTRIBUTING.md.
-  --full          --all and every extended suite: about five hours
+  --full          --all and every extended suite: about five hours. It needs micromamba too
   --unsteady NAME…   checks these tests for flakiness by running them twenty times.
                   One failure fails the run, and so does an unknown name
   --requirements  prints id, number of tests and result of each requirement, from the last run of --all
@@ -71,7 +71,7 @@ that crashes, exceeds its time limit or has no test.
 A run ends with its 20 slowest test classes. The last line is "N passed, N failed, N skipped";
 the exit code is 0 only if nothing failed and nothing was skipped.
 Logs and results: artifacts/test-results/. A test program may run COORDINATION_TEST_LIMIT seconds (2400; an extended suite 7200).
-COORDINATION_SEED (1 to 999999999) replaces the fixed seeds of the extended suites. Fault reports: artifacts/fault-reports/.
+COORDINATION_SEED (1 to 999999999) replaces the fixed seeds of the suites that have some. Fault reports: artifacts/fault-reports/.
 Prerequisite: the .NET SDK that global.json names.
 TEXT
 }
@@ -98,6 +98,7 @@ while [ $# -gt 0 ]; do
         shift ;;
     --servers) only_servers=yes ;;
     --full)
+        [ $full = no ] || die "--full takes one suite, or none for all"
         full=yes
         case ${2:-} in '' | -*) ;; *) part=$2; shift ;; esac ;;
     --unsteady)
@@ -202,8 +203,7 @@ install_native_servers() {
 install_newest_servers() {
     local prefix=$PWD/artifacts/newest-servers
     [ -x "$prefix/bin/initdb" ] && [ -x "$prefix/bin/rabbitmq-server" ] && return 0
-    command -v micromamba >/dev/null ||
-        die "the suite \"newest\" needs micromamba (https://mamba.readthedocs.io), or running servers: see ./test.sh --help"
+    command -v micromamba >/dev/null || die "the suite \"newest\" installs its servers with micromamba: https://mamba.readthedocs.io"
     step newest micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge postgresql=18 rabbitmq-server=4.2
 }
 
@@ -327,7 +327,7 @@ prepare_servers() {
 
 if [ $only_servers = yes ]; then
     choose_servers
-    echo "$first${second:+ $second}"
+    if [ "$part" = newest ]; then servers_of_suites; else echo "$first${second:+ $second}"; fi
     exit
 fi
 need_dotnet

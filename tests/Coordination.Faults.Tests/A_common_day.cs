@@ -17,7 +17,7 @@ public sealed class A_common_day
     [Trait("needs", "servers"), Trait("kind", "counterexample"), Trait("run", "alone"), Trait("long", "day")]
     public async Task Fails_no_run()
     {
-        var settings = IsLong ? DaySettings.Full : DaySettings.Short;
+        var settings = (IsLong ? DaySettings.Full : DaySettings.Short) with { Seed = TestSeed.First(1) };
 
         var report = await new DaySuite(settings, TestContext.Current.TestOutputHelper!.WriteLine).RunAsync(
             TestContext.Current.CancellationToken

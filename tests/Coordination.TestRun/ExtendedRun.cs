@@ -10,18 +10,21 @@ internal sealed class ExtendedRun(string root, Func<ExtendedSuite, Task<Verdict>
 {
     public async Task<Verdict> RunAsync(IEnumerable<ExtendedSuite> suites, string servers)
     {
+        // A damaged file is refused now, and not after a suite of an hour.
+        _ = new SuiteResults(root).Read();
         var commit = await TestedCommitAsync();
         var verdicts = new List<Verdict>();
         foreach (var suite in suites)
         {
-            var verdict = await run(suite);
-            verdicts.Add(verdict);
-            if (commit is null)
-                Console.WriteLine($"{suite.Name}: the result is not recorded, because the tested files are not those of a commit");
-            else if (!suite.IsCompleteOn(servers))
-                Console.WriteLine($"{suite.Name}: the result is not recorded, because some of its tests cannot run on {servers} servers");
-            else
-                await RecordAsync(suite, verdict, commit);
+            var obstacle =
+                commit is null ? "the tested files are not those of a commit"
+                : !suite.IsCompleteOn(servers) ? $"some of its tests cannot run on {servers} servers"
+                : null;
+            if (obstacle is not null)
+                Console.WriteLine($"{suite.Name}: the result will not be recorded, because {obstacle}");
+            verdicts.Add(await run(suite));
+            if (obstacle is null)
+                await RecordAsync(suite, verdicts[^1], commit!);
         }
         return new Verdict([.. verdicts.SelectMany(verdict => verdict.Results)], [.. verdicts.SelectMany(verdict => verdict.Unsteady)])
         {

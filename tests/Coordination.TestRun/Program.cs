@@ -57,7 +57,7 @@ try
     var running = args switch
     {
         ["quick", ..] or ["unit"] => RunAsync(Schedule.Unit(programs)),
-        ["check"] => RunAsync(Schedule.Check(programs)),
+        ["check"] => RunAsync(Schedule.Check(programs, SlowClasses())),
         ["short", var kind] => RunAsync(Schedule.ShortRun(programs, kind)),
         ["ordinary", var first] => RunAsync(Schedule.Ordinary(programs, first)),
         ["ordinary", var first, var second] => RunAsync(
@@ -82,9 +82,9 @@ try
         Console.WriteLine(line);
     return verdict.IsGreen ? 0 : 1;
 }
-catch (ServerUnavailableException unavailable)
+catch (Exception refusal) when (refusal is ServerUnavailableException or InvalidDataException)
 {
-    return Refuse($"test.sh: {unavailable.Message}");
+    return Refuse($"test.sh: {refusal.Message}");
 }
 
 Task<Verdict> RunAsync(IReadOnlyList<Phase> phases)
@@ -109,6 +109,9 @@ Task<Verdict> RunPhasesAsync(IReadOnlyList<Phase> phases) =>
         phases,
         secondChance: args[0] != "unsteady"
     );
+
+IEnumerable<string> SlowClasses() =>
+    File.ReadLines(Path.Combine(root, "tests", "slow-classes.txt")).Select(line => line.Trim()).Where(line => line is [not '#', ..]);
 
 void ClearResults()
 {

@@ -21,9 +21,21 @@ internal static class Schedule
     /// <summary>Only what needs no server and no browser.</summary>
     public static IReadOnlyList<Phase> Unit(IReadOnlyList<TestProgram> programs) => [WithoutServers(programs)];
 
-    /// <summary>The quick server-free tests of every project, except for those of the packages, which build other programs.</summary>
-    public static IReadOnlyList<Phase> Check(IReadOnlyList<TestProgram> programs) =>
-        [WithoutServers([.. programs.Where(program => program.Name != "Coordination.Packages.Tests")], "tier!=ci")];
+    /// <summary>The server-free tests of every project, except for slow classes and the tests of the packages, which build other programs.</summary>
+    public static IReadOnlyList<Phase> Check(IReadOnlyList<TestProgram> programs, IEnumerable<string> slowClasses)
+    {
+        // xunit cannot combine a query filter with a list of classes.
+        string[] omitted =
+        [
+            .. new[] { "long=*", "needs=servers", "needs=browser", "tier=ci" }.SelectMany(trait => new[] { "-trait-", trait }),
+            .. slowClasses.SelectMany(name => new[] { "-class-", name }),
+        ];
+        var parts =
+            from program in programs
+            where program.Name is not ("Coordination.Packages.Tests" or "Coordination.Monitor.Browser.Tests")
+            select new Part(program, ServerKinds.None, "check", omitted);
+        return [new Phase("without servers", SideBySide, [.. parts])];
+    }
 
     /// <summary>The smoke tests, which come first so that a server that cannot start is reported early, and the quick server-free tests.</summary>
     public static IReadOnlyList<Phase> ShortRun(IReadOnlyList<TestProgram> programs, string servers)

@@ -150,7 +150,7 @@ internal sealed class SharedServers(string root, string configuration, bool host
                 ServerKinds.Containers =>
                     $"{server} did not start in a container {details}: check that Docker can pull and run images, or run ./test.sh --native.",
                 ServerKinds.Running =>
-                    $"{server} does not answer {details}: check the variables COORDINATION_TEST_RABBITMQ, COORDINATION_TEST_RABBITMQ_MANAGEMENT and COORDINATION_TEST_POSTGRES.",
+                    $"{server} cannot be used {details}: check the variables COORDINATION_TEST_RABBITMQ, COORDINATION_TEST_RABBITMQ_MANAGEMENT and COORDINATION_TEST_POSTGRES.",
                 ServerKinds.Newest =>
                     $"{server} did not start from artifacts/newest-servers {details}: delete that folder to install it again. Under root, the user nobody must be able to read it.",
                 _ =>

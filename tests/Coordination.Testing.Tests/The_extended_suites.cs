@@ -66,6 +66,22 @@ public sealed class The_extended_suites : IDisposable
         Read(clone.FullName, SuiteResults.DataFile).ShouldBe(Read(ManualBlock.Root, SuiteResults.DataFile));
     }
 
+    [Fact]
+    public async Task Do_not_start_while_their_file_is_damaged()
+    {
+        await CloneAsync();
+        await ShellAsync($"echo '<<<<<<< HEAD' >>{SuiteResults.DataFile}");
+        var run = new ExtendedRun(
+            clone.FullName,
+            _ => throw new InvalidOperationException("The suite has started."),
+            () => Task.FromResult("")
+        );
+
+        var refusal = await Should.ThrowAsync<InvalidDataException>(run.RunAsync(ExtendedSuite.All, ServerKinds.Containers));
+
+        refusal.Message.ShouldContain("<<<<<<< HEAD");
+    }
+
     private static TestResult Test(string outcome) => new("test", "Class.Method", outcome, 0, "", []);
 
     private static string Read(string root, string file) => File.ReadAllText(Path.Combine(root, file));

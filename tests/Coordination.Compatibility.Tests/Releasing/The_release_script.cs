@@ -13,7 +13,7 @@ public sealed class The_release_script : IDisposable
 
     private const string Repository = """
         write() { mkdir -p "$(dirname "$1")"; printf '%s\n' "${@:2}" >"$1"; }
-        git init -q && git commit -qm previous --allow-empty && cp "$0/release.sh" .
+        git init -q && git commit -qm previous --allow-empty && cp "$0/release.sh" "$0/test.sh" .
         write Directory.Build.props '<BaseVersion>0.9</BaseVersion>' "<PreviousRelease>$(git rev-parse HEAD)</PreviousRelease>"
         write CHANGELOG.md '## 0.9.N (unreleased)'
         write src/Shop/packages.lock.json '"Coordination.Client": "[0.9.0, )"' '"Other": "[0.9.0, )"'
@@ -27,7 +27,10 @@ public sealed class The_release_script : IDisposable
           write $stub '#!/bin/sh' 'echo "${0##*/} $*"' && chmod +x $stub
         done
         git add . && git commit -qm work
-        record() { printf 'suite\tresult\tcommit\nfaults\tpassed\t%s\nlocks\t%s\t%s' "$tested" "$1" "$2" >tests/extended-suites.tsv; }
+        results=tests/extended-suites.tsv
+        record() {
+          ./test.sh --help | awk -v OFS='\t' -v tested=$tested -v locks="$1\t$2" '/^                    [a-z]/ { print $1, ($1 == "locks" ? locks : "passed\t" tested) }' >$results
+        }
         tested=$(git rev-parse --short=8 HEAD) && record passed $tested
         git add . && git commit -qm release && git rev-parse HEAD
         """;
@@ -77,10 +80,13 @@ public sealed class The_release_script : IDisposable
     [InlineData("git rm -qr $tests/Programs/0.9 && git commit -qm remove", "Programs/0.9 has no program")]
     [InlineData("echo >CHANGELOG.md && git commit -qam clear", "no heading \"## 0.9.N (unreleased)\"")]
     [InlineData("git tag v0.9.2", "v0.9.2 already exists")]
-    [InlineData("record failed $tested && git commit -qam failed", "failed last: locks.")]
-    [InlineData("record 'not recorded' - && git commit -qam new", "failed last: locks.")]
-    [InlineData("record passed $(git rev-parse HEAD~2) && git commit -qam old", "no pass since the previous release")]
-    [InlineData("record passed $(git commit-tree -m other -p HEAD HEAD^{tree}) && git commit -qam other", "failed last: locks.")]
+    [InlineData("record failed $tested && git commit -qam failed", "results.\n  locks: failed")]
+    [InlineData("record 'not recorded' - && git commit -qam new", "locks: not recorded")]
+    [InlineData("record passed $(git rev-parse HEAD~2) && git commit -qam old", "locks: no pass since the previous release")]
+    [InlineData("record passed $(git commit-tree -m other -p HEAD HEAD^{tree}) && git commit -qam other", "not in this history")]
+    [InlineData("record passed HEAD && git commit -qam name", "locks: passed at HEAD, which is not in this history")]
+    [InlineData("sed -i /^locks/d $results && git commit -qam remove", "locks: no tab-separated line")]
+    [InlineData("printf 'locks\\tfailed\\t%s' $tested >>$results && git commit -qam merge", "locks: several lines")]
     public async Task Refuses_before_it_changes_anything(string change, string reason)
     {
         await OutputAsync($"{Repository}\n{change}");
