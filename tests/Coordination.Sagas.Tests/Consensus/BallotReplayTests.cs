@@ -73,7 +73,8 @@ public sealed class BallotReplayTests
                 (ballot, place, twice) =>
                 {
                     var lines = ballot.Record.ToList();
-                    // Whoever takes away a vote, an answer or a report that changed nothing else, or repeats what did not count, leaves a history that could have been.
+                    // The audit cannot detect a removed vote, answer or report that changed nothing else, or a repeated line that
+                    // did not count, because the resulting record is still valid.
                     var detectable = Enumerable.Range(0, lines.Count).Where(at => !CouldHaveBeen(lines[at], lines.Count, twice)).ToArray();
                     var i = detectable[place % detectable.Length];
                     if (twice)
