@@ -55,6 +55,16 @@ public static class ClientServiceCollectionExtensions
     }
 #pragma warning restore RS0026, RS0027
 
+    /// <summary>
+    /// Makes this program's agents and clients refuse what otherwise gives a warning and marks the run, because a correct program can cause it too. An example is
+    /// an approval that the agent has not used.
+    /// </summary>
+    public static IServiceCollection AddStrictChecks(this IServiceCollection services)
+    {
+        services.TryAddSingleton<StrictChecks>();
+        return services;
+    }
+
     internal static IServiceCollection AddClients(this IServiceCollection services)
     {
         services.RequireStore();

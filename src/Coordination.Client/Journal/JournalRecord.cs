@@ -20,6 +20,9 @@ internal static class JournalKind
 
     /// <summary>The tool of a decision that reports a difference with which a replay went on.</summary>
     public const string DivergenceTool = "divergence";
+
+    /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
+    public const string WarningTool = "warning";
 }
 
 /// <summary>One record of a run's journal. It is immutable, is kept for the retention period, and is hash-chained to its predecessor.</summary>

@@ -96,6 +96,20 @@ internal sealed partial class EffectSession
     /// <inheritdoc cref="StepJournal.FlushAsync"/>
     public Task FlushAsync() => journal.FlushAsync();
 
+    /// <summary>Reports a problem that a correct program can also cause: it logs a warning and marks the run with the journal's next commit.</summary>
+    /// <param name="problem">The cause and the remedy. It reaches the log, so it names members and tools, and has no values.</param>
+    /// <exception cref="PermanentFailure">The program has strict checks.</exception>
+    public void WarnOrRefuse(string problem)
+    {
+        if (settings.StrictChecks)
+        {
+            throw new PermanentFailure(problem, ReasonCode.ContractInvalid);
+        }
+
+        settings.Logger.CheckFailed(problem);
+        journal.AddLater(journal.Decision(JournalKind.WarningTool, problem));
+    }
+
     /// <inheritdoc cref="StepBackoff.After"/>
     public Wait.Timed? BackoffAfter(Exception error, AgentOptions options) => StepBackoff.After(error, options, settings, journal.Now);
 

@@ -42,6 +42,9 @@ internal sealed record SessionSettings
     /// <inheritdoc cref="AgentOptions.StrictReplay"/>
     public bool StrictReplay { get; init; }
 
+    /// <summary>Whether <see cref="EffectSession.WarnOrRefuse"/> refuses.</summary>
+    public bool StrictChecks { get; init; }
+
     /// <summary>Makes the settings for a step with a history.</summary>
     public Func<ReplaySettings> Replay { get; init; } = () => new();
 

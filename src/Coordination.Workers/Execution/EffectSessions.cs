@@ -25,7 +25,8 @@ internal sealed class EffectSessions(
     BackendMetrics backendMetrics,
     TimeProvider time,
     Func<double> jitter,
-    ILoggerFactory loggers
+    ILoggerFactory loggers,
+    StrictChecks? strictChecks = null
 )
 {
     private readonly QuietTimes quietTimes = new();
@@ -71,6 +72,7 @@ internal sealed class EffectSessions(
                 WaitInPlace = () => StepExecutor.WaitInPlace(attempt.Agent),
                 HalfOfTimeout = claim.ClaimedAt + TimeSpan.FromMilliseconds(claim.Command.TimeoutMs / 2),
                 StrictReplay = attempt.Agent.Options.StrictReplay,
+                StrictChecks = strictChecks is not null,
                 Replay = () => ReplayOf(attempt),
                 Stop = attempt.Stopped,
                 StopCause = () => attempt.Cause,

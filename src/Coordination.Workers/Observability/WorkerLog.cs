@@ -268,6 +268,9 @@ internal static partial class WorkerLog
     [LoggerMessage(3250, LogLevel.Warning, "The step's replay may differ from its history. {Difference}")]
     public static partial void ReplayDiverged(this ILogger logger, string difference);
 
+    [LoggerMessage(3251, LogLevel.Warning, "{Problem}")]
+    public static partial void CheckFailed(this ILogger logger, string problem);
+
     [LoggerMessage(
         3260,
         LogLevel.Error,

@@ -49,6 +49,7 @@ public sealed partial class TestAgentContext
             Logger = Logger,
             Services = Services,
             StrictReplay = StrictReplay,
+            StrictChecks = StrictChecks,
             TurnStart = start with
             {
                 Number = start.Number + 1,

@@ -99,6 +99,7 @@ public sealed partial class TestAgentContext : AgentContext
             Records = Records,
             TurnStart = TurnStart,
             StrictReplay = StrictReplay,
+            StrictChecks = StrictChecks,
         };
         _ = next.Session;
         return next;
@@ -106,6 +107,9 @@ public sealed partial class TestAgentContext : AgentContext
 
     /// <summary>Replays as a worker does under <see cref="AgentOptions.StrictReplay"/>.</summary>
     public bool StrictReplay { get; init; }
+
+    /// <summary>Refuses what a worker refuses after <c>services.AddStrictChecks()</c>.</summary>
+    public bool StrictChecks { get; init; }
 
     /// <summary>What the agent reported, in order.</summary>
     public IReadOnlyList<(int? Percent, string? Note)> Progress => progress;
@@ -270,6 +274,7 @@ public sealed partial class TestAgentContext : AgentContext
                 Definition = TestDefinition,
                 Offline = course,
                 StrictReplay = StrictReplay,
+                StrictChecks = StrictChecks,
                 Replay = () =>
                     new ReplaySettings
                     {
