@@ -19,6 +19,17 @@ CREATE TABLE coordination.conversation (
 );
 CREATE INDEX ix_conversation_active_at ON coordination.conversation USING btree (active_at);
 CREATE UNIQUE INDEX ix_conversation_key ON coordination.conversation USING btree (tenant, team, agent_type, key);
+CREATE TRIGGER conversation_tombstones AFTER DELETE ON coordination.conversation FOR EACH ROW EXECUTE FUNCTION coordination.conversation_leave_tombstones();
+
+CREATE TABLE coordination.conversation_tombstone (
+    run_id uuid NOT NULL,
+    message uuid NOT NULL,
+    input_hash text NOT NULL,
+    ended_at timestamp with time zone NOT NULL,
+    CONSTRAINT conversation_tombstone_pkey PRIMARY KEY (run_id)
+);
+CREATE INDEX ix_conversation_tombstone_ended_at ON coordination.conversation_tombstone USING btree (ended_at);
+CREATE INDEX ix_conversation_tombstone_message ON coordination.conversation_tombstone USING btree (message);
 
 CREATE TABLE coordination.conversation_turn (
     conversation_id uuid NOT NULL,
@@ -35,11 +46,75 @@ CREATE TABLE coordination.conversation_turn (
     state text,
     input text NOT NULL,
     reply text,
+    submission text,
+    resend_at timestamp with time zone,
     CONSTRAINT conversation_turn_pkey PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON coordination.conversation_turn USING btree (message_id, conversation_id);
 CREATE INDEX ix_conversation_turn_open ON coordination.conversation_turn USING btree (conversation_id, number) WHERE status = 'open'::text;
 CREATE UNIQUE INDEX ix_conversation_turn_run_id ON coordination.conversation_turn USING btree (run_id);
+
+CREATE OR REPLACE FUNCTION coordination.conversation_append(of_tenant text, of_type text, of_key text, of_message text, new_input text, input_hashes text[], new_labels text[], new_submission text, new_run uuid, OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)
+ RETURNS record
+ LANGUAGE plpgsql
+AS $function$
+DECLARE
+    caller text;
+    digest uuid;
+    locked record;
+BEGIN
+    IF (length(of_type) <= 100 AND length(of_key) BETWEEN 1 AND 200 AND length(of_message) BETWEEN 1 AND 200
+        AND octet_length(new_input) <= 1048576 AND COALESCE(octet_length(new_submission), 0) <= 1048576
+        AND length(input_hashes[1]) = 64 AND cardinality(input_hashes) <= 32 AND cardinality(new_labels) <= 8
+        AND NOT EXISTS (SELECT FROM unnest(new_labels) AS label WHERE label IS NULL OR length(label) > 265)) IS NOT TRUE THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'The key, the message id, the input or a label is missing or too long.';
+    END IF;
+    caller := coordination.conversation_owner(of_tenant);
+    IF caller IS NULL THEN
+        outcome := 'other-tenant';
+        RETURN;
+    END IF;
+
+    -- The run's id is derived from the caller, so that a team cannot name another's run as its turn.
+    digest := left(coordination.conversation_digest('message', of_tenant, caller, of_type, of_key, of_message), 32);
+    new_run := COALESCE(new_run, left(coordination.conversation_digest('turn', digest::text, input_hashes[1]), 32)::uuid);
+
+    -- The row's lock orders the turns. Each later statement sees what was committed before.
+    INSERT INTO coordination.conversation AS c (id, tenant, team, agent_type, key, created_at, active_at)
+    VALUES (gen_random_uuid(), of_tenant, caller, of_type, of_key, clock_timestamp(), clock_timestamp())
+    ON CONFLICT (tenant, team, agent_type, key) DO UPDATE SET last_turn = c.last_turn
+    RETURNING c.id, c.last_turn, c.settled_turn, c.labels INTO locked;
+    of_conversation := locked.id;
+    all_labels := locked.labels;
+    SELECT t.run_id, CASE
+            WHEN (t.run_id = new_run OR coordination.conversation_digest(t.input) = ANY (input_hashes)) IS NOT TRUE THEN 'id-conflict'
+            WHEN t.status = 'open' AND NOT t.admitted THEN 'unaccepted' ELSE 'repeat' END INTO of_run, outcome
+    FROM coordination.conversation_turn t WHERE t.conversation_id = locked.id AND t.message_id = of_message;
+    IF FOUND THEN
+        RETURN;
+    END IF;
+
+    -- An erasure replaces the tombstones, so they are read first.
+    SELECT d.run_id INTO of_run FROM coordination.conversation_tombstone d
+    WHERE d.message = digest AND (d.run_id = new_run OR d.input_hash = ANY (input_hashes)) LIMIT 1;
+    all_labels := to_json(ARRAY(SELECT json_array_elements_text(locked.labels::json) UNION SELECT unnest(new_labels) ORDER BY 1));
+    IF EXISTS (SELECT FROM coordination.erasure e WHERE e.id IN (digest, new_run, of_run)) THEN
+        outcome := 'erased';
+    ELSIF of_run IS NOT NULL THEN
+        outcome := CASE WHEN EXISTS (SELECT FROM coordination.run r WHERE r.run_id = of_run) THEN 'repeat' ELSE 'deleted' END;
+    ELSIF json_array_length(all_labels::json) > 7 THEN
+        outcome := 'too-many-labels';
+    ELSIF (SELECT count(*) FROM coordination.conversation_turn t
+        WHERE t.conversation_id = locked.id AND t.number > locked.settled_turn AND t.status = 'open') >= 100 THEN
+        outcome := 'backlog';
+    ELSE
+        INSERT INTO coordination.conversation_turn (conversation_id, number, run_id, message_id, input, submission, sent_at)
+        VALUES (locked.id, locked.last_turn + 1, new_run, of_message, new_input, new_submission, clock_timestamp());
+        UPDATE coordination.conversation SET last_turn = last_turn + 1, labels = all_labels, active_at = clock_timestamp() WHERE id = locked.id;
+        outcome := 'stored';
+        of_run := new_run;
+    END IF;
+END $function$;
 
 CREATE OR REPLACE FUNCTION coordination.conversation_delete(of_tenant text, of_type text, of_key text)
  RETURNS TABLE(run_id uuid)
@@ -60,6 +135,30 @@ BEGIN
         DELETE FROM coordination.conversation_turn t WHERE t.conversation_id = deleted;
     END IF;
 END $function$;
+
+CREATE OR REPLACE FUNCTION coordination.conversation_digest(VARIADIC parts text[])
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT encode(sha256(convert_to(array_to_string(parts, chr(10)), 'UTF8')), 'hex')
+$function$;
+
+CREATE OR REPLACE FUNCTION coordination.conversation_leave_tombstones()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO coordination.conversation_tombstone (run_id, message, input_hash, ended_at)
+    SELECT t.run_id, left(coordination.conversation_digest('message', OLD.tenant, OLD.team, OLD.agent_type, OLD.key, t.message_id), 32)::uuid,
+        coordination.conversation_digest(t.input), COALESCE(t.ended_at, clock_timestamp())
+    FROM coordination.conversation_turn t WHERE t.conversation_id = OLD.id
+    ON CONFLICT DO NOTHING;
+    RETURN NULL;
+END $function$;
+REVOKE EXECUTE ON FUNCTION coordination.conversation_leave_tombstones() FROM PUBLIC;
 
 CREATE OR REPLACE FUNCTION coordination.conversation_load(of_run uuid, of_step text, of_attempt integer)
  RETURNS TABLE(number integer, content text, id uuid, key text)
@@ -157,47 +256,21 @@ CREATE OR REPLACE FUNCTION coordination.conversation_send(of_tenant text, of_typ
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
-DECLARE
-    caller text;
-    locked record;
-    -- The id is derived, so that a team cannot name another's run as its turn.
-    new_run uuid := left(encode(sha256(convert_to('turn ' || nonce, 'UTF8')), 'hex'), 32);
 BEGIN
     PERFORM coordination.require_right('INSERT', 'conversation_turn');
-    IF (length(of_type) <= 100 AND length(of_key) BETWEEN 1 AND 200 AND length(of_message) BETWEEN 1 AND 200
-        AND octet_length(new_input) <= 1048576 AND cardinality(new_labels) <= 8
-        AND NOT EXISTS (SELECT FROM unnest(new_labels) AS label WHERE label IS NULL OR length(label) > 265)) IS NOT TRUE THEN
-        RAISE invalid_parameter_value USING MESSAGE = 'The key, the message id, the input or a label is missing or too long.';
-    END IF;
-    caller := coordination.conversation_owner(of_tenant);
-    IF caller IS NULL THEN
-        outcome := 'other-tenant';
-        RETURN;
-    END IF;
+    SELECT replace(a.outcome, 'unaccepted', 'repeat'), a.of_conversation, a.of_run, a.all_labels INTO outcome, of_conversation, of_run, all_labels
+    FROM coordination.conversation_append(of_tenant, of_type, of_key, of_message, new_input, ARRAY[coordination.conversation_digest(new_input)],
+        new_labels, NULL, left(coordination.conversation_digest('turn ' || nonce), 32)::uuid) AS a;
+END $function$;
 
-    -- The row's lock orders the turns. Each later statement sees what was committed before.
-    INSERT INTO coordination.conversation AS c (id, tenant, team, agent_type, key, created_at, active_at)
-    VALUES (gen_random_uuid(), of_tenant, caller, of_type, of_key, clock_timestamp(), clock_timestamp())
-    ON CONFLICT (tenant, team, agent_type, key) DO UPDATE SET last_turn = c.last_turn
-    RETURNING c.id, c.last_turn, c.settled_turn, c.labels INTO locked;
-    of_conversation := locked.id;
-    SELECT CASE WHEN t.input = new_input THEN 'repeat' ELSE 'id-conflict' END, t.run_id INTO outcome, of_run
-    FROM coordination.conversation_turn t WHERE t.conversation_id = locked.id AND t.message_id = of_message;
-    IF FOUND THEN
-        RETURN;
-    END IF;
-
-    all_labels := to_json(ARRAY(SELECT json_array_elements_text(locked.labels::json) UNION SELECT unnest(new_labels) ORDER BY 1));
-    IF json_array_length(all_labels::json) > 7 THEN
-        outcome := 'too-many-labels';
-    ELSIF (SELECT count(*) FROM coordination.conversation_turn t
-        WHERE t.conversation_id = locked.id AND t.number > locked.settled_turn AND t.status = 'open') >= 100 THEN
-        outcome := 'backlog';
-    ELSE
-        INSERT INTO coordination.conversation_turn (conversation_id, number, run_id, message_id, input, sent_at)
-        VALUES (locked.id, locked.last_turn + 1, new_run, of_message, new_input, clock_timestamp());
-        UPDATE coordination.conversation SET last_turn = last_turn + 1, labels = all_labels, active_at = clock_timestamp() WHERE id = locked.id;
-        outcome := 'stored';
-        of_run := new_run;
-    END IF;
+CREATE OR REPLACE FUNCTION coordination.conversation_submit(of_tenant text, of_type text, of_key text, of_message text, new_input text, input_hashes text[], new_labels text[], new_submission text, OUT outcome text, OUT of_conversation uuid, OUT of_run uuid, OUT all_labels text)
+ RETURNS record
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM coordination.require_right('INSERT', 'conversation_turn');
+    SELECT * INTO outcome, of_conversation, of_run, all_labels
+    FROM coordination.conversation_append(of_tenant, of_type, of_key, of_message, new_input, input_hashes, new_labels, new_submission, NULL);
 END $function$;

@@ -19,6 +19,15 @@ CREATE TABLE conversation (
 CREATE INDEX ix_conversation_active_at ON conversation (active_at);
 CREATE UNIQUE INDEX ix_conversation_key ON conversation (tenant, team, agent_type, key);
 
+CREATE TABLE conversation_tombstone (
+    run_id TEXT NOT NULL PRIMARY KEY,
+    message TEXT NOT NULL,
+    input_hash TEXT NOT NULL,
+    ended_at INTEGER NOT NULL
+);
+CREATE INDEX ix_conversation_tombstone_ended_at ON conversation_tombstone (ended_at);
+CREATE INDEX ix_conversation_tombstone_message ON conversation_tombstone (message);
+
 CREATE TABLE conversation_turn (
     conversation_id TEXT NOT NULL,
     number INTEGER NOT NULL,
@@ -34,6 +43,8 @@ CREATE TABLE conversation_turn (
     state TEXT,
     input TEXT NOT NULL,
     reply TEXT,
+    submission TEXT,
+    resend_at INTEGER,
     PRIMARY KEY (conversation_id, number)
 );
 CREATE UNIQUE INDEX ix_conversation_turn_message_id ON conversation_turn (message_id, conversation_id);

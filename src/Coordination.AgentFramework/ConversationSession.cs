@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Client;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
 using Microsoft.Extensions.AI;
@@ -23,18 +24,27 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
     /// <summary>Gives the session its messages, and returns the input of the agent's first run.</summary>
     public ChatMessage[] Begin(AgentSession session, ChatMessage prompt)
     {
+        conversation.Prompt = prompt.Text;
         if (AgentTurn.IsWorkflow(session))
         {
             return [.. conversation.History.Append(prompt).Select(message => message.Clone())];
         }
 
+        // What unfinished turns have left is input, so that it also reaches a session whose messages are stored elsewhere.
+        var known = conversation.History.Count - conversation.History.Reverse().TakeWhile(IsOfUnfinishedTurn).Count();
+        List<ChatMessage> input = [.. conversation.History.Skip(known), prompt];
+        while (conversation.History.Count > known)
+        {
+            conversation.History.RemoveAt(known);
+        }
+
         // A new session may have messages of its own.
-        if (conversation.History.Count > 0)
+        if (known > 0)
         {
             Provider?.SetMessages(session, [.. conversation.History]);
         }
 
-        return [prompt];
+        return [.. input];
     }
 
     /// <summary>Moves the session into the conversation, and returns the empty session of the reply.</summary>
@@ -63,6 +73,9 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
 
         return empty;
     }
+
+    private static bool IsOfUnfinishedTurn(ChatMessage message) =>
+        message.AdditionalProperties?.ContainsKey(ConversationRules.UnfinishedMark) is true;
 
     /// <summary>The agent's tools may keep further members in the state.</summary>
     private sealed record Saved(JsonElement? AgentSession = null);

@@ -11,6 +11,12 @@ public enum ConversationRefusal
 
     /// <summary>The conversation would have more than 7 different labels.</summary>
     TooManyLabels,
+
+    /// <summary>The message was a turn of a conversation that has been deleted, and its run does not exist.</summary>
+    Deleted,
+
+    /// <summary>A message with this id was erased.</summary>
+    Erased,
 }
 
 /// <summary>A conversation refused a message, and nothing was stored.</summary>

@@ -1,23 +1,36 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Coordination.Client;
 
 /// <summary>Identifies a conversation among those of the caller's team.</summary>
 internal sealed record ConversationKey(string Tenant, string AgentType, string Key);
 
-/// <summary>A message on its way into a conversation. The input is JSON, and a label is <c>key=value</c>.</summary>
-internal sealed record NewTurn(ConversationKey To, string MessageId, Guid Nonce, string Input, IReadOnlyList<string> Labels)
+/// <summary>A message on its way into a conversation.</summary>
+/// <param name="To">The conversation.</param>
+/// <param name="MessageId">The sender's id of the message.</param>
+/// <param name="Input">The input as JSON.</param>
+/// <param name="InputHashes">From <see cref="InputIdentity.HashesOf"/>.</param>
+/// <param name="Labels">Each is <c>key=value</c>.</param>
+internal sealed record NewTurn(
+    ConversationKey To,
+    string MessageId,
+    string Input,
+    IReadOnlyList<string> InputHashes,
+    IReadOnlyList<string> Labels
+)
 {
-    /// <summary>The function <c>conversation_send</c> derives the same id, so that a team cannot name another's run as its turn.</summary>
-    public Guid RunId => new(SHA256.HashData(Encoding.UTF8.GetBytes($"turn {Nonce}")).AsSpan(0, 16), bigEndian: true);
+    /// <summary>The submission of the turn's run as JSON, which a host sends again if the first one is lost.</summary>
+    public string? Submission { get; init; }
 }
 
-/// <summary>What became of a message. The outcomes are those of the database function <c>conversation_send</c>.</summary>
+/// <summary>What became of a message. The outcomes are those of the database function <c>conversation_append</c>.</summary>
 internal sealed record SentTurn(string Outcome, Guid? ConversationId, Guid? RunId, IReadOnlyList<string> Labels)
 {
     public const string Stored = "stored";
     public const string Repeat = "repeat";
+
+    /// <summary>A repeat of a turn whose submission no host has accepted yet.</summary>
+    public const string Unaccepted = "unaccepted";
+    public const string Deleted = "deleted";
+    public const string Erased = "erased";
     public const string IdConflict = "id-conflict";
     public const string Backlog = "backlog";
     public const string TooManyLabels = "too-many-labels";

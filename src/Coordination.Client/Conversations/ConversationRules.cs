@@ -8,6 +8,15 @@ internal static class ConversationRules
     /// <summary>The key of the label that gives each turn's run the id of its conversation.</summary>
     public const string Label = "conversation";
 
+    /// <summary>The path of the problem that a host stores in place of a run, if a turn is cancelled or expires before its submission has arrived.</summary>
+    public const string UnacceptedPath = "turn";
+
+    /// <summary>The additional property that marks the messages which a host has added to the history for a turn that did not complete.</summary>
+    public const string UnfinishedMark = "coordination:unfinishedTurn";
+
+    /// <summary>The history keeps this many characters of such a turn's message.</summary>
+    public const int MaxUnfinishedText = 16_000;
+
     public const int MaxInputBytes = 1024 * 1024;
     public const int MaxHistoryBytes = 8 * 1024 * 1024;
     public const int MaxStateBytes = 32 * 1024;
@@ -58,7 +67,15 @@ internal static class ConversationRules
     public static Exception? Refusal(NewTurn turn, SentTurn sent) =>
         sent.Outcome switch
         {
-            SentTurn.Stored or SentTurn.Repeat => null,
+            SentTurn.Stored or SentTurn.Repeat or SentTurn.Unaccepted => null,
+            SentTurn.Deleted => new ConversationException(
+                ConversationRefusal.Deleted,
+                $"The message was sent before as run {sent.RunId}, and its conversation has been deleted. It is not answered again, so acknowledge a redelivery."
+            ),
+            SentTurn.Erased => new ConversationException(
+                ConversationRefusal.Erased,
+                "A message with this id was erased. It is not answered again, so acknowledge a redelivery, and use a new id for a new message."
+            ),
             SentTurn.IdConflict => new ConversationException(
                 ConversationRefusal.IdConflict,
                 $"The message id belongs to run {sent.RunId}, which has another input. Use a new id for a new message."
@@ -76,6 +93,9 @@ internal static class ConversationRules
             ),
             _ => new InvalidOperationException($"The conversation refused the message: {sent.Outcome}."),
         };
+
+    /// <summary>Returns the labels of a turn's run.</summary>
+    public static IReadOnlyList<string> LabelsOf(Guid conversationId, IEnumerable<string> kept) => [$"{Label}={conversationId}", .. kept];
 
     public static string NoRerun(Guid runId) =>
         $"Run {runId} is a turn of a conversation, and cannot be run again. Send its message again with a new id.";

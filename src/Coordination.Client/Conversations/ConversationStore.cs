@@ -23,7 +23,7 @@ internal abstract class ConversationStore
             )
         );
 
-    /// <summary>Numbers and stores a turn. The conversation stays locked until the unit of work ends, which must commit only a stored turn.</summary>
+    /// <summary>Numbers and stores a turn. The conversation stays locked until the unit of work ends, which must commit only a stored or unaccepted turn.</summary>
     public abstract Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken);
 
     /// <summary>
@@ -31,6 +31,14 @@ internal abstract class ConversationStore
     /// transit.
     /// </summary>
     public abstract Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken);
+
+    /// <summary>Deletes conversations for a host or an operator. Each turn leaves a tombstone, by which its message is recognized if it is sent again.</summary>
+    public async Task RemoveAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken)
+    {
+        await LeaveTombstonesAsync(work, ids, cancellationToken);
+        work.Execute($"DELETE FROM coordination.conversation WHERE id {ids:in}");
+        work.Execute($"DELETE FROM coordination.conversation_turn WHERE conversation_id {ids:in}");
+    }
 
     /// <summary>Returns the history and the state for an attempt; null unless its run is the current turn of a conversation.</summary>
     public async Task<TurnStart?> LoadAsync(IUnitOfWork work, StepClaim claim, CancellationToken cancellationToken) =>
@@ -64,6 +72,8 @@ internal abstract class ConversationStore
             ),
             cancellationToken
         );
+
+    protected abstract Task LeaveTombstonesAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken);
 
     protected abstract Sql Read(ConversationKey key, int after, int before, int limit, bool newest);
 

@@ -1,6 +1,6 @@
 namespace Coordination.Workers;
 
-/// <summary>The status of a conversation's turn. Only a completed turn changes the history and the state.</summary>
+/// <summary>The status of a conversation's turn.</summary>
 public enum TurnStatus
 {
     /// <summary>An earlier turn has not ended.</summary>

@@ -8,7 +8,10 @@ internal sealed class PostgresConversationStore : ConversationStore
     public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
     {
         var results = await work.QueryAsync(
-            $"SELECT * FROM coordination.conversation_send({Arguments(turn.To)}, {turn.MessageId}, {turn.Nonce}, {turn.Input}, {turn.Labels})",
+            $"""
+            SELECT * FROM coordination.conversation_submit(
+              {Arguments(turn.To)}, {turn.MessageId}, {turn.Input}, {turn.InputHashes}, {turn.Labels}, {turn.Submission})
+            """,
             row => new SentTurn(row.Text("outcome"), row.IdOrNull("of_conversation"), row.IdOrNull("of_run"), row.Texts("all_labels")),
             cancellationToken
         );
@@ -29,6 +32,10 @@ internal sealed class PostgresConversationStore : ConversationStore
         sql.Statement(
             $"SELECT coordination.conversation_propose({Arguments(claim.Command)}, {changes.Added}, {changes.Replaces}, {changes.State})"
         );
+
+    // A trigger writes them.
+    protected override Task LeaveTombstonesAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
     protected override Sql Read(ConversationKey key, int after, int before, int limit, bool newest) =>
         $"SELECT * FROM coordination.conversation_read({Arguments(key)}, {after}, {before}, {limit}, {newest})";

@@ -8,35 +8,32 @@ internal sealed class SqliteConversationStore : ConversationStore
 {
     public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
     {
+        var message = TurnIdentity.MessageOf(turn.To, team: "", turn.MessageId);
+        var runId = TurnIdentity.RunOf(message, turn.InputHashes[0]);
         var found = await work.QueryAsync(
             $"""
-            SELECT c.id, c.last_turn, c.labels, t.run_id, t.input = {turn.Input} AS is_same,
+            SELECT c.id, c.last_turn, c.labels, t.run_id, t.input, t.status = 'open' AND NOT t.admitted AS is_unaccepted,
               (SELECT count(*) FROM conversation_turn o WHERE o.conversation_id = c.id AND o.number > c.settled_turn AND o.status = 'open') AS backlog
             FROM conversation c LEFT JOIN conversation_turn t ON t.conversation_id = c.id AND t.message_id = {turn.MessageId}
             WHERE {Is(turn.To)}
             """,
-            row =>
-                (
-                    row.Id("id"),
-                    row.Int("last_turn"),
-                    row.Texts("labels"),
-                    row.IdOrNull("run_id"),
-                    row.BoolOrNull("is_same"),
-                    row.Int("backlog")
-                ),
+            row => (row.Id("id"), row.Int("last_turn"), row.Texts("labels"), row.Int("backlog"), Repeated(row, turn, runId)),
             cancellationToken
         );
-        var (id, last, known, earlier, isSame, backlog) = found is [var one] ? one : (Guid.NewGuid(), 0, [], null, null, 0);
+        var (id, last, known, backlog, earlier) = found is [var one] ? one : (Guid.NewGuid(), 0, [], 0, null);
+        if ((earlier ?? await RemovedAsync(work, turn, message, runId, cancellationToken)) is { } repeated)
+        {
+            return repeated;
+        }
+
         List<string> labels = [.. known.Union(turn.Labels, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         var outcome =
-            isSame is true ? SentTurn.Repeat
-            : isSame is false ? SentTurn.IdConflict
-            : labels.Count > ConversationRules.MaxLabels ? SentTurn.TooManyLabels
+            labels.Count > ConversationRules.MaxLabels ? SentTurn.TooManyLabels
             : backlog >= ConversationRules.MaxOpenTurns ? SentTurn.Backlog
             : SentTurn.Stored;
         if (outcome != SentTurn.Stored)
         {
-            return new SentTurn(outcome, id, earlier, labels);
+            return new SentTurn(outcome, id, null, labels);
         }
 
         var (tenant, agentType, key) = turn.To;
@@ -49,19 +46,16 @@ internal sealed class SqliteConversationStore : ConversationStore
         );
         work.Execute(
             $"""
-            INSERT INTO conversation_turn (conversation_id, number, run_id, message_id, input, sent_at)
-            VALUES ({id}, {last + 1}, {turn.RunId}, {turn.MessageId}, {turn.Input}, {Sql.Now})
+            INSERT INTO conversation_turn (conversation_id, number, run_id, message_id, input, submission, sent_at)
+            VALUES ({id}, {last + 1}, {runId}, {turn.MessageId}, {turn.Input}, {turn.Submission}, {Sql.Now})
             """
         );
-        return new SentTurn(outcome, id, turn.RunId, labels);
+        return new SentTurn(outcome, id, runId, labels);
     }
 
     public override async Task<IReadOnlyList<Guid>?> DeleteAsync(IUnitOfWork work, ConversationKey key, CancellationToken cancellationToken)
     {
-        if (
-            await work.QueryAsync($"DELETE FROM conversation WHERE {Is(key)} RETURNING id", row => row.Id("id"), cancellationToken)
-            is not [var id]
-        )
+        if (await work.QueryAsync($"SELECT id FROM conversation WHERE {Is(key)}", row => row.Id("id"), cancellationToken) is not [var id])
         {
             return null;
         }
@@ -71,7 +65,7 @@ internal sealed class SqliteConversationStore : ConversationStore
             row => row.Id("run_id"),
             cancellationToken
         );
-        work.Execute($"DELETE FROM conversation_turn WHERE conversation_id = {id}");
+        await RemoveAsync(work, [id], cancellationToken);
         return runs;
     }
 
@@ -83,6 +77,37 @@ internal sealed class SqliteConversationStore : ConversationStore
             """
         );
 
+    protected override async Task LeaveTombstonesAsync(IUnitOfWork work, IReadOnlyList<Guid> ids, CancellationToken cancellationToken)
+    {
+        var turns = await work.QueryAsync(
+            $"""
+            SELECT c.tenant, c.agent_type, c.key, t.message_id, t.run_id, t.input, t.ended_at
+            FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id WHERE c.id {ids:in}
+            """,
+            row =>
+                (
+                    row.Id("run_id"),
+                    TurnIdentity.MessageOf(
+                        new(row.Text("tenant"), row.Text("agent_type"), row.Text("key")),
+                        team: "",
+                        row.Text("message_id")
+                    ),
+                    InputIdentity.HashOf(row.Text("input")),
+                    row.TimeOrNull("ended_at")
+                ),
+            cancellationToken
+        );
+        foreach (var (runId, message, inputHash, endedAt) in turns)
+        {
+            work.Execute(
+                $"""
+                INSERT INTO conversation_tombstone (run_id, message, input_hash, ended_at)
+                VALUES ({runId}, {message}, {inputHash}, COALESCE({endedAt}, {Sql.Now})) ON CONFLICT DO NOTHING
+                """
+            );
+        }
+    }
+
     protected override Sql Read(ConversationKey key, int after, int before, int limit, bool newest) =>
         $"""
             SELECT t.conversation_id, t.number, t.run_id, t.message_id, t.status, t.input, t.reply, t.sent_at, t.ended_at, c.settled_turn
@@ -93,6 +118,43 @@ internal sealed class SqliteConversationStore : ConversationStore
             """;
 
     protected override Sql Load(StepCommand command) => Before(command.RunId, $"t.number = c.settled_turn + 1");
+
+    /// <summary>Returns the outcome if the conversation has a turn with the message's id.</summary>
+    private static SentTurn? Repeated(Row row, NewTurn turn, Guid runId)
+    {
+        if (row.IdOrNull("run_id") is not { } earlier)
+        {
+            return null;
+        }
+
+        var isSame = earlier == runId || turn.InputHashes.Contains(InputIdentity.HashOf(row.Text("input")), StringComparer.Ordinal);
+        var outcome =
+            !isSame ? SentTurn.IdConflict
+            : row.Bool("is_unaccepted") ? SentTurn.Unaccepted
+            : SentTurn.Repeat;
+        return new SentTurn(outcome, row.Id("id"), earlier, row.Texts("labels"));
+    }
+
+    /// <summary>Returns the outcome if the message was deleted or erased.</summary>
+    private static async Task<SentTurn?> RemovedAsync(
+        IUnitOfWork work,
+        NewTurn turn,
+        Guid message,
+        Guid runId,
+        CancellationToken cancellationToken
+    )
+    {
+        var found = await work.QueryAsync(
+            $"""
+            SELECT {SentTurn.Erased} AS outcome, NULL AS run_id FROM erasure WHERE id IN ({message}, {runId})
+            UNION ALL SELECT CASE WHEN EXISTS (SELECT 1 FROM run r WHERE r.run_id = d.run_id) THEN {SentTurn.Repeat} ELSE {SentTurn.Deleted} END, d.run_id
+            FROM conversation_tombstone d WHERE d.message = {message} AND (d.run_id = {runId} OR d.input_hash {turn.InputHashes:in})
+            """,
+            row => new SentTurn(row.Text("outcome"), null, row.IdOrNull("run_id"), []),
+            cancellationToken
+        );
+        return found is [var first, ..] ? first : null;
+    }
 
     private static Sql Is(ConversationKey key) =>
         $"tenant = {key.Tenant} AND team = '' AND agent_type = {key.AgentType} AND key = {key.Key}";

@@ -21,6 +21,9 @@ internal static class JournalKind
     /// <summary>The tool of a decision that reports a difference with which a replay went on.</summary>
     public const string DivergenceTool = "divergence";
 
+    /// <summary>The tool of a decision whose result is the user's message of a turn, as the agent had worded it before an act.</summary>
+    public const string TurnMessageTool = "turn-message";
+
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";
 }

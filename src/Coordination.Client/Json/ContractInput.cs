@@ -53,7 +53,8 @@ internal static class ContractInput
     private static object? DefaultOf(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
-    private static bool IsReadAs(JsonElement shorter, JsonElement whole, Type type)
+    /// <summary>Whether the type reads the shorter JSON as the value whose JSON is <paramref name="whole"/>.</summary>
+    public static bool IsReadAs(JsonElement shorter, JsonElement whole, Type type)
     {
         try
         {

@@ -41,13 +41,16 @@ public sealed partial class AgentConversation<TInput, TOutput>
     /// <remarks>Inside a step, the message is sent once, and its run is detached from the step's run.</remarks>
     /// <param name="input">The agent's input, up to 1 MB as JSON.</param>
     /// <param name="messageId">
-    /// Identifies the message within the conversation: 1 to 200 characters. Repeating it returns the same turn and starts nothing.
+    /// Identifies the message within the conversation: 1 to 200 characters. Repeating the message returns the same turn and starts nothing, even
+    /// after the conversation was deleted.
     /// </param>
     /// <param name="options">The requester, priority, fairness key and labels. Later turns keep the labels, and a conversation can have 7.</param>
     /// <param name="cancellationToken">Stops waiting for the database.</param>
     /// <returns>The turn's run. After retention has deleted the run, <see cref="GetTurnsAsync"/> still has its reply.</returns>
     /// <exception cref="ArgumentException">The input is too large, the id is invalid, or an option does not apply to a turn.</exception>
-    /// <exception cref="ConversationException">The conversation has too many open turns or labels, or has this id with another input.</exception>
+    /// <exception cref="ConversationException">
+    /// The conversation has too many open turns or labels, or has this id with another input; the id was erased; or the message was deleted and its run is gone.
+    /// </exception>
     public async Task<RunHandle<TOutput>> SendAsync(
         TInput input,
         string messageId,
@@ -62,7 +65,13 @@ public sealed partial class AgentConversation<TInput, TOutput>
         ConversationRules.CheckInput(json);
         var plan = PlanBuilder.OneStep(contract, input, configure);
         plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(plan.Steps[0].Contract!) }] };
-        var turn = new NewTurn(identity, messageId, Guid.NewGuid(), json, SubmitRules.LabelsOf(options) ?? []);
+        var turn = new NewTurn(
+            identity,
+            messageId,
+            json,
+            InputIdentity.HashesOf(input, typeof(TInput)),
+            SubmitRules.LabelsOf(options) ?? []
+        );
         return new(
             await CurrentStep.OnceAsync(
                 $"message to a conversation with '{identity.AgentType}'",

@@ -23,13 +23,18 @@ public sealed partial class RunClient
     )
     {
         var built = PlanBuilder.OneStep(agent, input, plan);
-        return new(await SubmitAsync(built, options, cancellationToken).ConfigureAwait(false));
+        // A replay gets the run of its step's history, whose plan may lack optional members of this one.
+        var isNamed = CurrentStep.Value is null && options is { RunId: not null } or { IdempotencyKey: not null };
+        return new(await SubmitAsync(built, options, cancellationToken).ConfigureAwait(false))
+        {
+            PlanHash = isNamed ? RunSubmissions.HashOf(built) : null,
+        };
     }
 
     /// <summary>Waits until the run has ended, and returns its output.</summary>
     /// <exception cref="RunFailure">The run ended without completing.</exception>
     /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter.</exception>
-    /// <exception cref="InvalidOperationException">The run has several outputs, or its output is not a <typeparamref name="TOutput"/>.</exception>
+    /// <exception cref="InvalidOperationException">The run has another input or several outputs, or its output is not a <typeparamref name="TOutput"/>.</exception>
     public async Task<RunOutput<TOutput>> WaitAsync<TOutput>(
         RunHandle<TOutput> run,
         TimeSpan timeout,
@@ -37,6 +42,11 @@ public sealed partial class RunClient
     )
     {
         var ended = await WaitAsync(run.RunId, timeout, cancellationToken).ConfigureAwait(false);
+        if (run.PlanHash is { } own && (ended.PlanHash ?? own) != own)
+        {
+            throw new InvalidOperationException($"This submission was not accepted, and run {run.RunId} has another submitter's input.");
+        }
+
         return ended is { Status: "completed", ErasedAt: null } ? new(ended.OnlyOutput<TOutput>(), ended) : throw new RunFailure(ended);
     }
 #pragma warning restore RS0026

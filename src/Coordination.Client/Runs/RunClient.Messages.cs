@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Coordination.Workers;
 
 public sealed partial class RunClient
@@ -38,12 +40,19 @@ public sealed partial class RunClient
                 payload,
                 id,
             },
-            recorded => SendJsonAsync(runId, name, json, id ?? recorded?.ToString(), cancellationToken),
+            recorded => SendJsonAsync(runId, name, json, payload?.GetType(), id ?? recorded?.ToString(), cancellationToken),
             cancellationToken
         );
     }
 
-    private async Task<MessageReceipt> SendJsonAsync(Guid runId, string name, string json, string? id, CancellationToken cancellationToken)
+    private async Task<MessageReceipt> SendJsonAsync(
+        Guid runId,
+        string name,
+        string json,
+        Type? type,
+        string? id,
+        CancellationToken cancellationToken
+    )
     {
         id = CurrentStep.Value switch
         {
@@ -53,6 +62,18 @@ public sealed partial class RunClient
         };
         MessageRules.CheckId(id);
         await CurrentStep.FlushAsync();
-        return await messages.SendAsync(new NewMessage(runId, id, name, json), cancellationToken);
+        using var earlier = InputIdentity.EarlierForms(JsonElement.Parse(json), type ?? typeof(object)).GetEnumerator();
+        while (true)
+        {
+            try
+            {
+                return await messages.SendAsync(new NewMessage(runId, id, name, json), cancellationToken);
+            }
+            catch (RunMessageException refused) when (refused.Cause == MessageRefusal.IdConflict && earlier.MoveNext())
+            {
+                // The stored message may be this one, from before its type got an optional member.
+                json = MessageRules.JsonOf(earlier.Current);
+            }
+        }
     }
 }

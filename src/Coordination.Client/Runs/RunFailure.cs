@@ -34,7 +34,8 @@ public sealed class RunFailure : Exception
 
         var where = run.FailedStep is { } step ? $" at step '{step}'" : "";
         var name = call is "" ? run.RunId.ToString() : $"'{call}' ({run.RunId})";
-        return $"Run {name} is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}";
+        var acts = run.StandingActs.Count == 0 ? "" : $"\nThese acts stand: {string.Join("; ", run.StandingActs.Take(10))}";
+        return $"Run {name} is {run.Status}{where}: {run.Reason}{((run.Detail ?? FirstProblem(run)) is { } detail ? $", {detail}" : "")}{acts}";
     }
 
     // A rejected run has problems instead of a detail.

@@ -56,16 +56,23 @@ public sealed partial record RunInfo
     public string? Detail { get; init; }
 
     /// <summary>
-    /// Removes the detail that the client words itself. An agent may put a child run's failure into a prompt, which must be the same in every
-    /// replay.
+    /// Removes the detail that the client words itself, and what can change later. An agent may put a child run's failure into a prompt, which must be the
+    /// same in every replay.
     /// </summary>
-    internal RunInfo AsStored() => FailedStep is null ? this with { Detail = null } : this;
+    internal RunInfo AsStored() => this with { Detail = FailedStep is null ? null : Detail, StandingActs = [] };
 
     /// <summary>The steps that were compensated together with all their child runs, in the order of compensation.</summary>
     public IReadOnlyList<string> Compensated { get; init; } = [];
 
     /// <summary>The steps that still need compensation after the run has ended. Transient failures are retried for a day by default; then an operator must act.</summary>
     public IReadOnlyList<string> NotCompensated { get; init; } = [];
+
+    /// <summary>
+    /// For a run that has ended without completing, up to 100 acts that no compensation has reversed: the effects of the run and its child runs that are done or
+    /// in doubt, such as <c>pay: refund@1 (done)</c>, and the detached runs that they have submitted. It is empty in what an agent gets of its child runs.
+    /// </summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> StandingActs { get; init; } = [];
 
     /// <summary>Outputs of the steps that no other depends on, by step id; empty until the run is terminal. Above 64 MB in total, the largest are omitted.</summary>
     public IReadOnlyDictionary<string, JsonElement> Outputs { get; init; } = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
@@ -89,6 +96,10 @@ public sealed partial record RunInfo
     /// <summary>When the run's content was erased, or null. An erased run keeps its status and cost, and has no <see cref="Outputs"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ErasedAt { get; init; }
+
+    /// <summary>The hash of the accepted plan; null for a submission that has joined another run.</summary>
+    [JsonIgnore]
+    internal string? PlanHash { get; init; }
 
     /// <summary>When the run ended, by the database clock.</summary>
     internal DateTimeOffset? EndedAt { get; init; }

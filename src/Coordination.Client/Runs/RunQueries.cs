@@ -10,13 +10,15 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
 {
     private readonly string rejectionColumns =
         "'rejected', reason, NULL, NULL, NULL, at, run_id, NULL, NULL, NULL, problems, NULL, at, NULL, "
-        + ErasureTime.Of(units.Dialect, "j.run_id");
+        + ErasureTime.Of(units.Dialect, "j.run_id")
+        + ", NULL";
 
     private readonly string columns =
         "status, reason, failed_step, compensated, outputs, deadline_at, run_id, joined_run_id, detail, not_compensated, NULL AS problems, "
         + BudgetStore.CostOfRun(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
         + ", ended_at, missing, "
-        + ErasureTime.Of(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)");
+        + ErasureTime.Of(units.Dialect, "COALESCE(r.joined_run_id, r.run_id)")
+        + ", plan_hash";
 
     private readonly SqlDialect sql = units.Dialect;
     private readonly string runs = units.Dialect.Table("own_run");
@@ -87,6 +89,7 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             JoinedRunId = row.IsDBNull(7) ? null : sql.ReadGuid(row, 7),
             EndedAt = row.IsDBNull(12) ? null : sql.ReadTime(row, 12),
             ErasedAt = row.IsDBNull(14) ? null : sql.ReadTime(row, 14),
+            PlanHash = Text(row, 15),
             Detail = Text(row, 8) ?? (row.IsDBNull(2) ? LimitOfRun(row) : null),
             Cost = RunCost.Parse(Text(row, 11)),
             Problems = Text(row, 10) is { } problems ? JsonSerializer.Deserialize<JsonElement>(problems) : null,
@@ -128,18 +131,36 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             },
             cancellationToken
         );
-        return refused.Count > 0 ? refused[0] : null;
+        // A submission that arrives after its turn has ended is rejected too, which changes nothing.
+        return refused.Select(AsEndedTurn).FirstOrDefault(turn => turn is not null) ?? (refused.Count > 0 ? refused[0] : null);
     }
 
-    /// <summary>Returns what earlier submissions of this run left: the hash of the accepted plan and the time of the last rejection.</summary>
-    public async Task<(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)> EarlierAsync(
-        Guid runId,
-        CancellationToken cancellationToken,
-        ICallerTransaction? within = null
-    )
+    /// <summary>A turn that was cancelled or has expired before its submission arrived has only a rejection. Returns null for any other.</summary>
+    private static RunInfo? AsEndedTurn(RunInfo rejection) =>
+        rejection.Problems?.AsItems().FirstOrDefault().At("path").AsString() == ConversationRules.UnacceptedPath
+            ? rejection with
+            {
+                Status = rejection.Reason == Contracts.ReasonCode.Cancelled ? RunInfo.Cancelled : RunInfo.Expired,
+            }
+            : null;
+
+    /// <summary>Adds the standing acts to a run that has ended without completing.</summary>
+    public async Task<RunInfo> WithActsAsync(RunInfo run, CancellationToken cancellationToken) =>
+        run is { IsTerminal: true, Status: not (RunInfo.Completed or RunInfo.Rejected) }
+            ? run with
+            {
+                StandingActs = await StandingActs.ReadAsync(units, run.JoinedRunId ?? run.RunId, cancellationToken),
+            }
+            : run;
+
+    /// <summary>Returns what earlier submissions of this run left.</summary>
+    public async Task<Earlier> EarlierAsync(Guid runId, CancellationToken cancellationToken) =>
+        await EarlierIfHostedAsync(runId, within: null, cancellationToken) ?? new(null, null, IsErased: false);
+
+    /// <summary>The same, but null where no runs are hosted on the database.</summary>
+    public Task<Earlier?> EarlierIfHostedAsync(Guid runId, ICallerTransaction? within, CancellationToken cancellationToken)
     {
-        var found = await IfHostedAsync(() => within is null ? LoadAsync().WaitAsync(cancellationToken) : QueryAsync(within));
-        return (found?.PlanHash, found?.RefusedAt, found?.IsErased is true);
+        return IfHostedAsync(() => within is null ? LoadAsync().WaitAsync(cancellationToken) : QueryAsync(within));
 
         // Concurrent submissions share one query. Separate queries would make the pool open a connection for each.
         async Task<Earlier?> LoadAsync()
@@ -154,7 +175,8 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
             ];
     }
 
-    private sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)
+    /// <summary>The hash of the accepted plan, and the time of the last rejection.</summary>
+    internal sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)
     {
         public static KeyedRead<Earlier> Query(SqlDialect sql)
         {

@@ -19,7 +19,7 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
 
     public async Task<RunInfo?> FindAsync(Guid runId, CancellationToken cancellationToken) =>
         await queries.FindAsync(runId, cancellationToken, refusedBefore.TryGetValue(runId, out var before) ? before : null) is { } run
-            ? await WholeAsync(run, cancellationToken)
+            ? await WholeAsync(await queries.WithActsAsync(run, cancellationToken), cancellationToken)
             : null;
 
     /// <summary>Waits for the run to end. Returns null on timeout, or if its submission is a dead letter that needs an operator.</summary>
@@ -47,8 +47,8 @@ internal sealed class RunResults(RunQueries queries, BodyStore bodies, TimeProvi
             var end = refusedBefore.ContainsKey(runId)
                 ? await PauseAsync(Shorter(remaining, AfterRefusal), cancellationToken)
                 : await ends.WaitAsync(runId, Shorter(remaining, LongestWait), cancellationToken);
-            // Large outputs are read by the lookup below, which tolerates a database outage.
-            if (end is { Status: not "rejected", HasReferences: false })
+            // Large outputs and standing acts are read by the lookup below, which tolerates a database outage.
+            if (end is { Status: RunInfo.Completed, HasReferences: false })
             {
                 return end;
             }

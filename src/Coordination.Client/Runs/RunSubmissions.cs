@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Reflection;
+using System.Text;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -15,6 +16,8 @@ internal sealed class RunSubmissions(
     BodyStore bodies
 )
 {
+    private const string SerializationFailure = "40001";
+
     public static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
 
     public RecentSubmissions Recent { get; } = new();
@@ -29,15 +32,16 @@ internal sealed class RunSubmissions(
     {
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
-        if (
-            options is { RunId: not null } or { IdempotencyKey: not null }
-            && !await MustSendAsync(submission.Message, options, within: null, cancellationToken)
-        )
+        var (mustSend, reservation) = await CheckRepeatAsync(submission.Message, options, within: null, cancellationToken);
+        try
         {
-            return submission.Message.RunId;
+            await (mustSend ? StoreAsync(submission, envelope, cancellationToken, reservation, alongside) : Task.CompletedTask);
+        }
+        catch (Exception error) when (RunReservation.IsTaken(error))
+        {
+            throw SubmitRules.Conflict(submission.Message.RunId, options);
         }
 
-        await StoreAsync(submission, envelope, cancellationToken, alongside);
         return submission.Message.RunId;
     }
 
@@ -68,19 +72,27 @@ internal sealed class RunSubmissions(
         try
         {
             var transaction = await store.JoinAsync(connection, cancellationToken);
-            if (
-                options is { RunId: not null } or { IdempotencyKey: not null }
-                && !await MustSendAsync(run, options, transaction, cancellationToken)
-            )
+            var (mustSend, reservation) = await CheckRepeatAsync(run, options, transaction, cancellationToken);
+            if (!mustSend)
             {
                 return run.RunId;
             }
 
-            await transaction.WriteAsync(
-                BodyStore.Insertions(units.Dialect, run.RunId, submission.Bodies, isPayload: true),
-                message,
-                cancellationToken
-            );
+            var insertions = BodyStore.Insertions(units.Dialect, run.RunId, submission.Bodies, isPayload: true).ToList();
+            try
+            {
+                await transaction.WriteAsync(reservation is null ? insertions : [reservation, .. insertions], message, cancellationToken);
+            }
+            catch (DbException error) when (error.SqlState == SerializationFailure && reservation is not null)
+            {
+                // The id was reserved after the transaction's snapshot, so only another connection can compare the plans.
+                await units.ExecuteAsync(reservation, cancellationToken);
+                await transaction.WriteAsync(insertions, message, cancellationToken);
+            }
+        }
+        catch (Exception error) when (RunReservation.IsTaken(error))
+        {
+            throw SubmitRules.Conflict(run.RunId, options);
         }
         catch (Exception error) when (DatabaseSetup.FaultOf(error) is { } fault)
         {
@@ -90,36 +102,61 @@ internal sealed class RunSubmissions(
         return run.RunId;
     }
 
-    /// <summary>Stores a turn and its submission in one commit, unless the conversation already has the message. Returns the turn's run.</summary>
+    /// <summary>Stores a turn and its submission in one commit, and returns the turn's run. A repeat sends the submission again if no host has accepted it.</summary>
     public async Task<Guid> SubmitTurnAsync(NewTurn turn, RunPlan plan, SubmitOptions options, CancellationToken cancellationToken)
     {
-        var (submission, envelope) = Prepare(plan, options with { RunId = turn.RunId, Tenant = turn.To.Tenant, Detached = true });
+        // The store decides the run's id.
+        var (submission, envelope) = Prepare(plan, options with { RunId = Guid.AllBitsSet, Tenant = turn.To.Tenant, Detached = true });
+        turn = turn with { Submission = Encoding.UTF8.GetString(ContractJson.Serialize(submission.Message)) };
         await CurrentStep.FlushAsync();
         await using var work = units.Create();
         var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);
-        if (sent.Outcome != SentTurn.Stored)
+        var runId = ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
+        Tenants.Add(runId, turn.To.Tenant);
+        if (sent.Outcome == SentTurn.Repeat)
         {
-            return ConversationRules.Refusal(turn, sent) is { } refusal ? throw refusal : sent.RunId!.Value;
+            return runId;
         }
 
-        foreach (var insertion in BodyStore.Insertions(work.Dialect, turn.RunId, submission.Bodies, isPayload: true))
+        foreach (var insertion in BodyStore.Insertions(work.Dialect, runId, submission.Bodies, isPayload: true))
         {
             work.Execute(insertion);
         }
 
+        var labels = ConversationRules.LabelsOf(sent.ConversationId!.Value, sent.Labels);
         RunCommands.Send(
             work,
             submission.Message with
             {
-                Labels = [$"{ConversationRules.Label}={sent.ConversationId}", .. sent.Labels],
+                RunId = runId,
+                Labels = labels,
             },
-            envelope
+            envelope with
+            {
+                RunId = runId,
+                TransactionId = runId,
+            }
         );
         await work.CommitAsync(cancellationToken);
-        Recent.Add(turn.RunId);
+        Recent.Add(runId);
         Failpoint.Hit(Failpoints.Accepted);
-        return turn.RunId;
+        return runId;
     }
+
+    /// <summary>Returns the hash under which a host stores the plan of a submission.</summary>
+    public static string HashOf(RunPlan plan) =>
+        PlanHash.Of(
+            LightSubmission
+                .Of(
+                    new SubmitRun
+                    {
+                        RunId = Guid.AllBitsSet,
+                        Plan = plan,
+                        Requester = ThisProgram,
+                    }
+                )
+                .Message.Plan
+        );
 
     private (LightSubmission Submission, Envelope Envelope) Prepare(RunPlan plan, SubmitOptions? options)
     {
@@ -232,22 +269,27 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
-    private async Task<bool> MustSendAsync(
+    /// <returns>Whether the submission must be sent, and the statement that reserves an id which has no run yet.</returns>
+    private async Task<(bool MustSend, Statement? Reservation)> CheckRepeatAsync(
         SubmitRun run,
-        SubmitOptions options,
+        SubmitOptions? options,
         ICallerTransaction? within,
         CancellationToken cancellationToken
     )
     {
         var runId = run.RunId;
-        var (hash, refusedAt, isErased) = await queries.EarlierAsync(runId, cancellationToken, within);
-        if (hash is not null && hash != PlanHash.Of(run.Plan))
+        if (
+            options is null or { RunId: null, IdempotencyKey: null }
+            || await queries.EarlierIfHostedAsync(runId, within, cancellationToken) is not var (hash, refusedAt, isErased)
+        )
         {
-            throw new InvalidOperationException(
-                options.IdempotencyKey is null
-                    ? $"Run {runId} was submitted before with another plan; use a new id for new work."
-                    : $"The idempotency key belongs to run {runId}, which has another plan or input; use a new key for new work."
-            );
+            return (true, null);
+        }
+
+        var own = PlanHash.Of(run.Plan);
+        if (hash is not null && hash != own)
+        {
+            throw SubmitRules.Conflict(runId, options);
         }
 
         if (refusedAt is { } at)
@@ -256,21 +298,21 @@ internal sealed class RunSubmissions(
         }
 
         // Repeating an erased run starts nothing, so its content need not pass through the outbox.
-        return !isErased;
+        return (!isErased, hash is null ? RunReservation.Of(units.Dialect, runId, own) : null);
     }
 
     private async Task StoreAsync(
         LightSubmission submission,
         Envelope envelope,
         CancellationToken cancellationToken,
-        Statement? alongside = null
+        params Statement?[] alongside
     )
     {
         await using var work = units.Create();
         RunCommands.Send(work, submission.Message, envelope);
-        if (alongside is not null)
+        foreach (var statement in alongside.OfType<Statement>())
         {
-            work.Execute(alongside);
+            work.Execute(statement);
         }
 
         try

@@ -8,7 +8,7 @@ public sealed record SubmitOptions
 
     /// <summary>
     /// Identifies the request, for example by a claim's number: 1 to 200 characters. The same tenant, team, plan name and key give the same run for as long as that run is
-    /// retained, also inside a step. Repeating the key with another plan or input throws once the host has accepted the first.
+    /// retained, also inside a step. Repeating the key with another plan or input throws, unless the host has rejected the first.
     /// </summary>
     public string? IdempotencyKey { get; init; }
 

@@ -54,6 +54,14 @@ internal static class SubmitRules
         return new Guid(id.AsSpan(0, 16), bigEndian: true);
     }
 
+    /// <summary>Returns the refusal of a plan whose run id belongs to another one.</summary>
+    public static InvalidOperationException Conflict(Guid runId, SubmitOptions? options) =>
+        new(
+            options?.IdempotencyKey is null
+                ? $"Run {runId} was submitted before with another plan; use a new id for new work."
+                : $"The idempotency key belongs to run {runId}, which has another plan or input; use a new key for new work."
+        );
+
     public static IReadOnlyList<string>? LabelsOf(SubmitOptions? options) =>
         options?.Labels is { Count: > 0 } labels ? [.. labels.Select(label => $"{label.Key}={label.Value}")] : null;
 

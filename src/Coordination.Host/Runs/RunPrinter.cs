@@ -19,6 +19,8 @@ internal static class RunPrinter
             output.Line($"compensated  {string.Join(", ", run.Compensated)}");
         if (run.NotCompensated.Count > 0)
             output.Line($"not compensated  {string.Join(", ", run.NotCompensated)}");
+        foreach (var act in run.StandingActs)
+            output.Line($"still stands {act}");
         foreach (var lack in run.Missing)
             output.Line($"missing      {lack.ReplaceLineEndings(" ")}");
         Cost(run.Cost, output);

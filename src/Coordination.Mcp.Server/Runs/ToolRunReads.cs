@@ -125,5 +125,6 @@ internal sealed class ToolRunReads(Reads reads, RunClient runs, IUnitOfWorkFacto
         + (run.Reason is null ? "" : $" ({run.Reason})")
         + (run.FailedStep is null ? "" : $" in step '{run.FailedStep}'")
         + (run.Detail is null ? "." : $": {run.Detail}")
-        + (run.NotCompensated.Count == 0 ? "" : $" Not compensated: {string.Join(", ", run.NotCompensated)}.");
+        + (run.NotCompensated.Count == 0 ? "" : $" Not compensated: {string.Join(", ", run.NotCompensated)}.")
+        + (run.StandingActs.Count == 0 ? "" : $" These acts stand: {string.Join("; ", run.StandingActs)}.");
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Contracts;
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -13,6 +14,9 @@ internal sealed record ErasurePlan(
 )
 {
     public IReadOnlySet<string>? Tenants { get; init; }
+
+    /// <summary>The erased runs and messages of a list of which the database has nothing, because the backup is older.</summary>
+    public IReadOnlyList<(Guid Id, string Kind)> UnknownIds { get; init; } = [];
 
     /// <summary>A requester's daily spend can remain when none of its runs does.</summary>
     public bool ErasesRequester => Request.Original?.Select is { } select && new ErasureQuery(select).Requesters.Count > 0;
@@ -86,7 +90,34 @@ internal sealed class ErasureDesk(
             .. list.Records.Select(record => record.Id).Except(records.Keys),
         ];
         request = await act.ConcealAsync(request with { Targets = [.. isKnown[true].Select(one => one.Target)] }, cancellationToken);
-        return await WithRecordsAsync(new(request, request.Targets!, [.. records.Values], preview), cancellationToken);
+        var plan = new ErasurePlan(request, request.Targets!, [.. records.Values], preview)
+        {
+            UnknownIds =
+            [
+                .. isKnown[false].Where(one => one.Target.Run is not null).Select(one => (one.Target.Run!.Value, "run")),
+                .. (list.Messages ?? []).Select(id => (id, RunErasure.MessageKind)),
+            ],
+        };
+        return await WithRecordsAsync(plan, cancellationToken);
+    }
+
+    /// <summary>Records the plan's unknown ids as erased, so that a repeated submission or message does not bring its content back.</summary>
+    public async Task BlockIdsAsync(ErasurePlan plan, CancellationToken cancellationToken)
+    {
+        foreach (var page in plan.UnknownIds.Chunk(1_000))
+        {
+            await using var work = units.Create(alone: true);
+            foreach (var (id, kind) in page)
+            {
+                work.Execute(
+                    $"""
+                    INSERT INTO coordination.erasure (id, kind, tenant, root_id, erased_at, sealed) SELECT {id}, {kind}, 'unknown', {id}, {Sql.Now}, TRUE
+                    WHERE NOT EXISTS (SELECT 1 FROM coordination.erasure WHERE id = {id})
+                    """
+                );
+            }
+            await work.CommitAsync(cancellationToken);
+        }
     }
 
     /// <summary>Executes a plan, and reports the number of processed trees after each one.</summary>
@@ -104,6 +135,7 @@ internal sealed class ErasureDesk(
             Unknown = plan.Preview.Unknown,
         };
         await act.BeginAsync(plan.Request, viewer with { Tenants = plan.Tenants }, cancellationToken);
+        await BlockIdsAsync(plan, cancellationToken);
         List<string> refusals = [];
         foreach (var record in plan.Records)
         {

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Coordination.Persistence;
+using Coordination.Sagas.Erasure;
 
 namespace Coordination.Operations;
 
@@ -27,6 +29,10 @@ internal sealed record ErasureList
     public required IReadOnlyList<Guid> Ballots { get; init; }
     public required IReadOnlyList<ErasedRecord> Records { get; init; }
 
+    /// <summary>The digests of the erased message ids; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Guid>? Messages { get; init; }
+
     public static async Task<ErasureList> ReadAsync(IUnitOfWorkFactory units, CancellationToken cancellationToken)
     {
         var rows = await units.QueryAsync(
@@ -37,8 +43,11 @@ internal sealed record ErasureList
         return new()
         {
             Format = CurrentFormat,
-            Runs = [.. rows.Where(row => row.Kind is not ("ballot" or "record")).Select(row => row.Id)],
+            Runs = [.. rows.Where(row => row.Kind is not ("ballot" or "record" or RunErasure.MessageKind)).Select(row => row.Id)],
             Ballots = [.. rows.Where(row => row.Kind == "ballot").Select(row => row.Id)],
+            Messages = rows.Where(row => row.Kind == RunErasure.MessageKind).Select(row => row.Id).ToList() is [_, ..] messages
+                ? messages
+                : null,
             Records =
             [
                 .. rows.Where(row => row.Kind == "record")
@@ -80,6 +89,7 @@ internal sealed record ErasureList
         {
             Runs = [.. Runs.Except(applied.Runs)],
             Ballots = [.. Ballots.Except(applied.Ballots)],
+            Messages = Messages?.Except(applied.Messages ?? []).ToList(),
             Records = [.. Records.Where(record => erasedAt.GetValueOrDefault(record.Id) < record.ErasedAt)],
         };
     }

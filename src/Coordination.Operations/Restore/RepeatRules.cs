@@ -33,7 +33,7 @@ internal sealed class RepeatRules(
             run,
             cancelled.Contains(run.Id) ? "cancelled or erased: do not resubmit"
                 : run.StartedBy is { } starter ? $"started by run {starter}"
-                : "check its effects, then resubmit with this id"
+                : "check its effects, then resubmit with this id, its key or its message id"
         );
 
     /// <summary>Returns the nearest run that the restored database has, which would start the missing ones again.</summary>

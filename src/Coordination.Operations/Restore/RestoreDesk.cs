@@ -168,12 +168,13 @@ internal sealed class RestoreDesk(
     /// <summary>Erases what can be erased now, and returns the refusals for the rest.</summary>
     private async Task<IReadOnlyList<string>> EraseAsync(RestoreFile? file, Viewer viewer, CancellationToken ct)
     {
-        if (file is null or { Erasures: { Runs: [], Ballots: [], Records: [] } })
+        if (file is null or { Erasures: { Runs: [], Ballots: [], Records: [], Messages: null } })
             return [];
         var plan = await erasures.PlanListAsync(file.Erasures, new() { Reason = RestoreLog.Reason }, ct);
-        return plan.Preview is { IsEmpty: true, IsComplete: false }
-            ? plan.Preview.Refusals
-            : (await erasures.ExecuteAsync(plan, viewer, progress: null, ct)).Refusals;
+        if (plan.Preview is not { IsEmpty: true, IsComplete: false })
+            return (await erasures.ExecuteAsync(plan, viewer, progress: null, ct)).Refusals;
+        await erasures.BlockIdsAsync(plan, ct);
+        return plan.Preview.Refusals;
     }
 
     private Task<IReadOnlyList<(Guid Id, string Tenant, string Name)>> SchedulesAsync(bool paused, CancellationToken ct) =>

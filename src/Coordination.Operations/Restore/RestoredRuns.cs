@@ -54,8 +54,7 @@ internal sealed class RestoredRuns(IUnitOfWorkFactory units, EnvelopeFactory env
             await using var work = units.Create(alone: true);
             foreach (var run in open)
                 work.Execute(audit.Line(Cancellation(run, viewer)));
-            work.Execute($"DELETE FROM coordination.conversation WHERE id = {id}");
-            work.Execute($"DELETE {turns}");
+            await ConversationStore.Of(work.Dialect).RemoveAsync(work, [id], ct);
             await work.CommitAsync(ct);
         }
     }

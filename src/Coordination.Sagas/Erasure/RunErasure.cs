@@ -8,6 +8,9 @@ namespace Coordination.Sagas.Erasure;
 /// <summary>Erases what hosts have stored for a tree: its runs, their history and feed, and their messages.</summary>
 internal static class RunErasure
 {
+    /// <summary>The kind of a row of <c>erasure</c> whose id is the digest of a message id. No conversation takes that message id again.</summary>
+    public const string MessageKind = "message";
+
     public static async Task EraseAsync(IUnitOfWork work, ErasureTree tree, CancellationToken cancellationToken)
     {
         foreach (var id in tree.Ids)
@@ -16,12 +19,20 @@ internal static class RunErasure
                 work.Execute(change);
         }
 
+        var conversations = await work.QueryAsync(ConversationsOf(tree.Runs), row => row.Id("conversation_id"), cancellationToken);
+        await ConversationStore.Of(work.Dialect).RemoveAsync(work, conversations, cancellationToken);
+
         Sql these = $"{tree.Ids:in}";
         Sql isText = $"run_id {these} AND type IN ('text', 'replaced', 'dropped', 'expired')";
         Sql[] statements =
         [
-            $"DELETE FROM coordination.conversation WHERE id IN ({ConversationsOf(tree.Runs)})",
-            $"DELETE FROM coordination.conversation_turn WHERE conversation_id IN ({ConversationsOf(tree.Runs)})",
+            $"""
+                INSERT INTO coordination.erasure (id, kind, tenant, root_id, erased_at, sealed)
+                SELECT message, {MessageKind}, {tree.Tenant}, {tree.RootId}, {Sql.Now}, TRUE
+                FROM (SELECT DISTINCT message FROM coordination.conversation_tombstone WHERE run_id {these}) AS d
+                WHERE NOT EXISTS (SELECT 1 FROM coordination.erasure e WHERE e.id = d.message)
+                """,
+            $"DELETE FROM coordination.conversation_tombstone WHERE run_id {these}",
             $"DELETE FROM coordination.run_step WHERE run_id {these}",
             $"DELETE FROM coordination.run_message WHERE run_id {these}",
             $"DELETE FROM coordination.run_label WHERE run_id {these}",
@@ -51,7 +62,7 @@ internal static class RunErasure
     }
 
     public static Sql ConversationsOf(IEnumerable<Guid> runs) =>
-        $"SELECT conversation_id FROM coordination.conversation_turn WHERE run_id {runs:in}";
+        $"SELECT DISTINCT conversation_id FROM coordination.conversation_turn WHERE run_id {runs:in}";
 
     /// <summary>Returns the statements that erase a run's row and history; none if the id has no run.</summary>
     private static async Task<IReadOnlyList<Sql>> ChangesAsync(IUnitOfWork work, Guid id, CancellationToken cancellationToken)

@@ -5,7 +5,7 @@ using Coordination.Workers;
 namespace Coordination.Sagas.Runs;
 
 /// <summary>
-/// Ends the turns whose submission was discarded or lost, or whose run a host of an earlier release has handled, and repeats lost wake-ups. It
+/// Ends the turns whose submission was discarded or never arrives, or whose run a host of an earlier release has handled, and repeats lost wake-ups. It
 /// reads only open turns.
 /// </summary>
 internal sealed class ConversationRepair(IUnitOfWorkFactory units, EnvelopeFactory envelopes)

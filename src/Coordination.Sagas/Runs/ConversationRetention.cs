@@ -22,9 +22,25 @@ internal static class ConversationRetention
         );
         if (idle.Count == 0)
             return false;
-        work.Execute($"DELETE FROM coordination.conversation WHERE id {idle:in}");
-        work.Execute($"DELETE FROM coordination.conversation_turn WHERE conversation_id {idle:in}");
+        await ConversationStore.Of(work.Dialect).RemoveAsync(work, idle, cancellationToken);
         await work.CommitAsync(cancellationToken);
         return idle.Count == Batch;
+    }
+
+    /// <summary>
+    /// Deletes one batch of the tombstones of deleted turns, and returns whether there may be more. A repeated message has the same run id, so its tombstone must
+    /// outlast the run and its journal.
+    /// </summary>
+    public static async Task<bool> RemoveTombstonesAsync(IUnitOfWorkFactory units, TimeSpan keep, CancellationToken cancellationToken)
+    {
+        var hasJournals = await units.QueryAsync(units.Dialect.TableExists("effect_journal"), _ => true, cancellationToken) is [_];
+        Sql remove = $"""
+            DELETE FROM coordination.conversation_tombstone WHERE run_id IN (
+              SELECT d.run_id FROM coordination.conversation_tombstone d WHERE d.ended_at < (SELECT {-keep:fromNow})
+                AND NOT EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = d.run_id)
+                {Sql.If(hasJournals, $"AND NOT EXISTS (SELECT 1 FROM coordination.effect_journal j WHERE j.run_id = d.run_id)")}
+              LIMIT 1000)
+            """;
+        return await units.ExecuteAsync(remove, cancellationToken) > 0;
     }
 }

@@ -9,6 +9,9 @@ namespace Coordination.Sagas.Runs;
 /// <summary>How a turn ends. Only a completed turn has an accepted attempt and an output.</summary>
 internal sealed record TurnEnd(TurnStatus Status, int? Attempt = null, JsonElement? Output = null)
 {
+    /// <summary>Whether a compensation has reversed the effects of the turn's step.</summary>
+    public bool IsCompensated { get; init; }
+
     public static TurnEnd Of(RunStatus status, int? attempt, JsonElement? output) =>
         status switch
         {
@@ -80,7 +83,11 @@ internal static class ConversationTurns
         )
         {
             // The write is not buffered, because the run can end in this same transaction.
-            await work.QueryAsync($"UPDATE coordination.conversation_turn SET admitted = TRUE WHERE run_id = {turn.RunId}", _ => 1, token);
+            await work.QueryAsync(
+                $"UPDATE coordination.conversation_turn SET admitted = TRUE, submission = NULL WHERE run_id = {turn.RunId}",
+                _ => 1,
+                token
+            );
             return start with { IsQueued = !turn.IsCurrent };
         }
         if (await EndAsync(work, turn, new TurnEnd(TurnStatus.Rejected), token) is { } next)
@@ -92,11 +99,26 @@ internal static class ConversationTurns
     public static async ValueTask RunEndedAsync(RunState run, RunMail mail, RunDelivery delivery)
     {
         var (work, _, _, token) = delivery;
-        if (
-            await LockAsync(work, run.RunId, token) is { IsAdmitted: true } turn
-            && await EndAsync(work, turn, TurnEnd.Of(run.Status, run.Steps[0].Attempt, run.Steps[0].Output), token) is { } next
-        )
+        var step = run.Steps[0];
+        var end = TurnEnd.Of(run.Status, step.Attempt, step.Output) with { IsCompensated = step.Status == StepStatus.Compensated };
+        if (await LockAsync(work, run.RunId, token) is { IsAdmitted: true } turn && await EndAsync(work, turn, end, token) is { } next)
             mail.WakeTurn(work, next, turn.Tenant);
+    }
+
+    /// <summary>Cancels a turn that has no run, because its submission is lost or late. Returns false if the id is no such turn of the sender.</summary>
+    public static async ValueTask<bool> CancelUnacceptedAsync(Guid runId, RunMail mail, RunDelivery delivery)
+    {
+        var (work, cause, team, token) = delivery;
+        // A client learns a run's tenant only from the run, so it may have named the default one.
+        if (
+            await LockAsync(work, runId, token) is not { IsAdmitted: false } turn
+            || (turn.Tenant != cause.Tenant && (team is not null || cause.Tenant != Envelope.DefaultTenant))
+            || (team is { ForPeople: false } && team.Login != turn.Owner)
+        )
+            return false;
+        if (await EndAsync(work, turn, new TurnEnd(TurnStatus.Cancelled), token) is { } next)
+            mail.WakeTurn(work, next, turn.Tenant);
+        return true;
     }
 
     /// <summary>Locks the conversation of a run, and returns its turn; null if that has ended or does not exist.</summary>
@@ -143,20 +165,50 @@ internal static class ConversationTurns
         var adopts = turn.IsCurrent && end.Attempt is not null && end.Attempt == turn.ProposedBy;
         if (adopts)
             Adopt(work, turn);
+        var acts =
+            turn is { IsCurrent: true, IsAdmitted: true } && end.Status != TurnStatus.Completed
+                ? await new TurnActs(work, turn.RunId, cancellationToken).PartAsync(end)
+                : null;
         work.Execute(
             $"""
             UPDATE coordination.conversation_turn
             SET status = {EnumNames.Of(end.Status)}, ended_at = {Sql.Now},
-              reply = {reply}, state = NULL, added = CASE WHEN {adopts} THEN added END
+              reply = {reply}, state = NULL, submission = NULL, added = CASE WHEN {adopts} THEN added ELSE {acts} END
             WHERE run_id = {turn.RunId}
             """
         );
+        if (acts is not null)
+            work.Execute(
+                $"UPDATE coordination.conversation SET history_bytes = history_bytes + octet_length({acts}) WHERE id = {turn.ConversationId}"
+            );
+        if (!turn.IsAdmitted && end.Status is TurnStatus.Cancelled or TurnStatus.Expired)
+            TellWaiters(work, turn, end.Status);
         if (!turn.IsCurrent)
             return null;
         work.Execute(
             $"UPDATE coordination.conversation SET settled_turn = COALESCE({turn.Next - 1}, last_turn), active_at = {Sql.Now} WHERE id = {turn.ConversationId}"
         );
         return turn.NextRunId;
+    }
+
+    /// <summary>Stores a rejection in place of the run, from which its waiting callers learn how the turn has ended.</summary>
+    private static void TellWaiters(IUnitOfWork work, OpenTurn turn, TurnStatus status)
+    {
+        var problem = new Problem
+        {
+            Code = status == TurnStatus.Cancelled ? ReasonCode.Cancelled : ReasonCode.Expired,
+            Path = ConversationRules.UnacceptedPath,
+            Message = "The turn ended before a host had accepted its submission, so its agent has not run.",
+        };
+        var watchers = turn.Owner is "" ? null : $"\n{turn.Owner}\n";
+        work.Execute(
+            $"""
+            INSERT INTO coordination.run_rejection (message_id, run_id, tenant, at, reason, problems, watched_by)
+            VALUES ({Guid.CreateVersion7()}, {turn.RunId}, {turn.Tenant}, {Sql.Now}, {problem.Code}, {StoredProblem.Write([
+                problem,
+            ])}, {watchers})
+            """
+        );
     }
 
     private static void Adopt(IUnitOfWork work, OpenTurn turn)

@@ -16,6 +16,9 @@ public sealed class RunDriver
 {
     private const int CancelTimes = 8;
 
+    /// <summary>After this many deliveries, or 1.5 s, a cancellation no longer waits for the submission of a turn.</summary>
+    private const int CancelTimesOfTurn = 4;
+
     private readonly RunLimits limits;
     private readonly RunStore store;
     private readonly RunMail mail;
@@ -289,6 +292,12 @@ public sealed class RunDriver
         if (await HandleErasedAsync(message, saga: null, delivery))
             return;
         var times = Envelope.DefaultHops - cause.HopsLeft;
+        if (
+            message is CancelRun
+            && times >= CancelTimesOfTurn
+            && await ConversationTurns.CancelUnacceptedAsync(message.RunId, mail, delivery)
+        )
+            return;
         if (await RunJoins.ReaddressAsync(message, delivery) is { } readdressed)
             mail.Forward(work, cause, team, readdressed);
         else if (message is CancelRun && times is >= 0 and < CancelTimes)

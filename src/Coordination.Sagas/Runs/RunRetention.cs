@@ -51,6 +51,16 @@ internal sealed partial class RunRetention(
             await Task.Delay(Pause, Time, cancellationToken);
         }
 
+        while (await ConversationRetention.RemoveTombstonesAsync(units, options.KeepEffects, cancellationToken))
+        {
+            await Task.Delay(Pause, Time, cancellationToken);
+        }
+
+        while (await RemoveReservationsAsync(cancellationToken) > 0)
+        {
+            await Task.Delay(Pause, Time, cancellationToken);
+        }
+
         while (await RemoveRefusalsAsync(cancellationToken) == Batch)
         {
             await Task.Delay(Pause, Time, cancellationToken);
@@ -155,6 +165,17 @@ internal sealed partial class RunRetention(
         await work.CommitAsync(cancellationToken);
         return ended.Count;
     }
+
+    /// <summary>A reservation matters only while its submission is in transit, and must not outlast its run.</summary>
+    private Task<int> RemoveReservationsAsync(CancellationToken cancellationToken) =>
+        units.ExecuteAsync(
+            new Statement(
+                sql.DeleteSome(sql.Table("run_reservation"), $"at < {Before}"),
+                ("keep", -(long)Math.Min(KeepLost.TotalMilliseconds, options.KeepEnded.TotalMilliseconds), ColumnKind.Int64),
+                ("limit", 10_000, ColumnKind.Int64)
+            ),
+            cancellationToken
+        );
 
     private Task<int> RemoveRefusalsAsync(CancellationToken cancellationToken) =>
         units.ExecuteAsync(

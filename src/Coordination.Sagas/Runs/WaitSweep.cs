@@ -19,6 +19,7 @@ internal sealed partial class WaitSweep(
 {
     private readonly SuspendedClaims claims = new(units);
     private readonly ConversationRepair conversations = new(units, envelopes);
+    private readonly LostTurns lostTurns = new(units, envelopes, interval);
     private readonly TimeSpan untilNextPass = interval;
 
     // Hosts that restart more often than the interval must make passes too.
@@ -38,6 +39,7 @@ internal sealed partial class WaitSweep(
     {
         await SweepClaimsAsync(cancellationToken);
         await conversations.RunAsync(cancellationToken);
+        await lostTurns.ResendAsync(cancellationToken);
     }
 
     private async Task SweepClaimsAsync(CancellationToken cancellationToken)

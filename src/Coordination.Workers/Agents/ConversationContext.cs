@@ -6,8 +6,8 @@ using Microsoft.Extensions.AI;
 namespace Coordination.Workers;
 
 /// <summary>
-/// A conversation as its current turn sees it. Every execution of the turn starts from what the last completed turn has left. The changes are stored only if
-/// the turn completes.
+/// A conversation as its current turn sees it. Every execution of the turn starts from what the earlier turns have left. The changes are stored only if the
+/// turn completes. Otherwise the history gets the turn's message and acts, if it has acted.
 /// </summary>
 public sealed class ConversationContext
 {
@@ -32,6 +32,7 @@ public sealed class ConversationContext
                 ? new RecordValue { Version = 0 }
                 : new RecordValue { Version = Math.Max(1, Turn - 1), Value = RecordTable.Parse(stored) }
         );
+        session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);
         session.Scheduler.WatchMessages = fromStart =>
             history.IsValueCreated && !fromStart
                 ? history.Value.Watch()
@@ -49,6 +50,9 @@ public sealed class ConversationContext
     /// it only in the agent's own code, not inside a tool or an effect.
     /// </summary>
     public IList<ChatMessage> History => history.Value;
+
+    /// <summary>The user's message, for an agent that adds it to <see cref="History"/> only at the end of the turn.</summary>
+    internal string? Prompt { get; set; }
 
     /// <summary>Returns the conversation's state: one value of up to 32 KB as JSON. Tools may read and set it too.</summary>
     /// <typeparam name="T">The value. Members that it does not declare are ignored, and <see cref="SharedRecord{T}.Set"/> keeps them.</typeparam>

@@ -8,9 +8,10 @@ internal sealed class TurnMessages : Collection<ChatMessage>
 {
     private readonly StepScheduler scheduler;
     private readonly Mark[] loaded;
+    private readonly HashSet<ChatMessage> stored;
 
     public TurnMessages(List<ChatMessage> messages, StepScheduler scheduler)
-        : base(messages) => (this.scheduler, loaded) = (scheduler, Marks(messages));
+        : base(messages) => (this.scheduler, loaded, stored) = (scheduler, Marks(messages), [.. messages]);
 
     /// <summary>Set once a change was refused. The turn then fails, even if a tool loop has passed the refusal to its model.</summary>
     public PermanentFailure? Refusal { get; private set; }
@@ -29,6 +30,16 @@ internal sealed class TurnMessages : Collection<ChatMessage>
     {
         var before = Marks(Copy());
         return () => Differs(before);
+    }
+
+    /// <summary>Returns the text of the user's messages that the turn has appended; null if there is none.</summary>
+    public string? AddedUserText()
+    {
+        var all = Copy();
+        var added = all[(Array.FindLastIndex(all, stored.Contains) + 1)..].Where(message => message.Role == ChatRole.User);
+        // If the agent has replaced every message, only the last one can be new.
+        var texts = (stored.Count > 0 && !all.Any(stored.Contains) ? added.TakeLast(1) : added).Select(message => message.Text);
+        return string.Join('\n', texts) is var text && !string.IsNullOrWhiteSpace(text) ? text : null;
     }
 
     protected override void InsertItem(int index, ChatMessage item)

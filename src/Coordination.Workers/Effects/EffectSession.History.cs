@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace Coordination.Workers;
@@ -7,6 +8,9 @@ namespace Coordination.Workers;
 internal sealed partial class EffectSession : IStepCommands
 {
     private readonly HashSet<string> divergences = new(StringComparer.Ordinal);
+
+    /// <summary>How many equal requests the step has made, as far as <see cref="CommandIdOf"/> needs them. The scheduler's lock guards it.</summary>
+    private Dictionary<(string Name, string? Hash), int>? commandCounts;
 
     /// <inheritdoc cref="StepJournal.Scheduler"/>
     public StepScheduler Scheduler => journal.Scheduler;
@@ -43,6 +47,11 @@ internal sealed partial class EffectSession : IStepCommands
         CancellationToken cancellationToken
     )
     {
+        if (request.IsAct)
+        {
+            NoteTurnMessage();
+        }
+
         var flow = Scheduler.Current;
         if (flow.TimeLimit.CanBeCanceled)
         {
@@ -58,7 +67,7 @@ internal sealed partial class EffectSession : IStepCommands
     public Task<T> OnceAsync<T>(Request request, Func<Guid, Task<T>> run, CancellationToken cancellationToken) =>
         ScheduleAsync(
             request,
-            added => added with { Key = $"{Guid.CreateVersion7()}" },
+            added => added with { Key = $"{CommandIdOf(added)}" },
             async call =>
             {
                 if (call.Recorded?.Value is { } recorded)
@@ -115,6 +124,14 @@ internal sealed partial class EffectSession : IStepCommands
             ArgsHash = Find(request.Key!)?.ArgsHash == request.Value ? request.Value! : intent.ArgsHash,
             Forms = [],
         };
+
+    /// <summary>Derives the id of a new request. A step that runs again after a restore then submits the same runs, which have the same idempotency keys.</summary>
+    private Guid CommandIdOf(Request request)
+    {
+        commandCounts ??= Scheduler.History.Requests.CountBy(state => (state.Request.Name, state.Request.Hash)).ToDictionary();
+        var count = ++CollectionsMarshal.GetValueRefOrAddDefault(commandCounts, (request.Name, request.Hash), out _);
+        return DerivedRun.IdOf(settings.Command.RunId, KeyOf("command", [request.Name, request.Hash ?? "", $"{count}"]));
+    }
 
     private string EndOfSleep(TimeSpan duration)
     {

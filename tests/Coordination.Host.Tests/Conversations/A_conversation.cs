@@ -34,7 +34,7 @@ public abstract class A_conversation(ScribeApplication app)
     }
 
     [Fact]
-    public async Task Is_unchanged_by_turns_that_do_not_complete()
+    public async Task Is_unchanged_by_turns_that_neither_act_nor_complete()
     {
         await SendAsync("a");
         var waiting = await SendAsync("wait");
@@ -156,7 +156,7 @@ public abstract class A_conversation(ScribeApplication app)
         // A worker that loads the history before the cancellation arrives fails the turn.
         (await Runs.WaitAsync(open[0], Patience, Token)).Status.ShouldBeOneOf("cancelled", "failed");
         (await TextsAsync($"SELECT input AS text FROM coordination.conversation_turn WHERE run_id {open:in}")).ShouldBeEmpty();
-        (await ReplyAsync(await SendAsync("b"))).ShouldBe("1:b");
+        (await ReplyAsync(await SendAsync("c", id: "b"))).ShouldBe("1:c");
     }
 
     [Fact]
@@ -181,6 +181,7 @@ public abstract class A_conversation(ScribeApplication app)
         await ExecuteAsync($"UPDATE coordination.conversation_turn SET sent_at = {DateTimeOffset.UnixEpoch} WHERE run_id = {lost}");
         await SweepAsync();
         (await StatusesAsync()).ShouldBe("Rejected Expired Running Queued");
+        (await Runs.WaitAsync(lost, Patience, Token)).Status.ShouldBe(RunInfo.Expired);
 
         await using (var work = Units.Create())
         {
@@ -195,6 +196,33 @@ public abstract class A_conversation(ScribeApplication app)
         await SweepAsync();
 
         (await ReplyAsync(last)).ShouldBe("1:a");
+    }
+
+    [Fact]
+    public async Task Answers_a_message_whose_submission_was_lost_when_a_host_or_the_sender_repeats_it()
+    {
+        var (byHost, bySender) = (await StoreWithoutSubmissionAsync("a"), await StoreWithoutSubmissionAsync("b"));
+        await ExecuteAsync($"UPDATE coordination.conversation_turn SET sent_at = {TimeSpan.FromHours(-1):fromNow} WHERE run_id = {byHost}");
+
+        await SweepAsync();
+        (await ReplyAsync(new(byHost))).ShouldBe("1:a");
+
+        (await SendAsync("b")).RunId.ShouldBe(bySender);
+        (await ReplyAsync(new(bySender))).ShouldBe("2:a,b");
+    }
+
+    [Fact]
+    public async Task Cancels_a_turn_whose_submission_was_lost_and_does_not_run_it_when_it_arrives()
+    {
+        var lost = await StoreWithoutSubmissionAsync("a");
+        var next = await SendAsync("b");
+
+        await Runs.CancelAsync(lost, "ana", cancellationToken: Token);
+
+        (await ReplyAsync(next)).ShouldBe("1:b");
+        (await StatusesAsync()).ShouldBe("Cancelled Completed");
+        (await SendAsync("a")).RunId.ShouldBe(lost);
+        (await Runs.WaitAsync(lost, Patience, Token)).Status.ShouldBe(RunInfo.Cancelled);
     }
 
     [Fact]
@@ -263,14 +291,7 @@ public abstract class A_conversation(ScribeApplication app)
             await Eventually.Until(async () => await Runs.GetAsync(turn.RunId, Token) is not null, Patience, "the run", Token);
     }
 
-    private async Task<Guid> StoreWithoutSubmissionAsync()
-    {
-        var turn = new NewTurn(new("default", "scribe", key), $"{Guid.NewGuid()}", Guid.NewGuid(), """{"text":""}""", []);
-        await using var work = Units.Create();
-        await ConversationStore.Of(work.Dialect).SendAsync(work, turn, Token);
-        await work.CommitAsync(Token);
-        return turn.RunId;
-    }
+    private Task<Guid> StoreWithoutSubmissionAsync(string? text = null) => Scribe.LoseAsync(Units, key, text ?? $"{Guid.NewGuid()}", Token);
 }
 
 public sealed class A_conversation_on_SQLite(ScribeApplication.Embedded app)

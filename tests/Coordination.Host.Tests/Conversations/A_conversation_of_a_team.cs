@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using Coordination.Testing;
 using Coordination.Workers;
@@ -16,10 +17,13 @@ public sealed class A_conversation_of_a_team(Street street)
     [Fact]
     public async Task Is_closed_to_other_teams()
     {
-        await street.AddAsync("scribes", "--agents", "scribe");
-        await street.StartAsync("scribes", services => services.AddAgent<Scribe>(Scribe.Contract));
+        await street.AddAsync("scribes", "--agents", "scribe,teller");
+        await street.StartAsync(
+            "scribes",
+            services => services.AddSingleton<Teller.Bank>().AddAgent<Teller>(Teller.Contract).AddAgent<Scribe>(Scribe.Contract)
+        );
         await Eventually.Until(
-            async () => (await street.Shop.GetAgentTypesAsync(Token)).Contains("scribe"),
+            async () => (await street.Shop.GetAgentTypesAsync(Token)).Count(type => type is "scribe" or "teller") == 2,
             Street.Patience,
             "the agent",
             Token
@@ -66,6 +70,27 @@ public sealed class A_conversation_of_a_team(Street street)
         await street.Host<WaitSweep>().SweepAsync(Token);
         (await own.GetTurnsAsync(cancellationToken: Token))[^1].Status.ShouldBe(TurnStatus.Running);
         (await other.GetTurnsAsync(cancellationToken: Token)).ShouldHaveSingleItem().Status.ShouldBe(TurnStatus.Rejected);
+
+        // A host sends a lost submission in its team's name, and only that team learns how its turns have ended.
+        var blueUnits = street.Blue.GetRequiredService<IUnitOfWorkFactory>();
+        var (cancelled, resent) = (
+            await Scribe.LoseAsync(blueUnits, "18", "a", Token),
+            await Scribe.LoseAsync(blueUnits, "18", "b", Token)
+        );
+        await blue.CancelAsync(cancelled, "ana", cancellationToken: Token);
+        (await blue.WaitAsync(cancelled, Street.Patience, Token)).Status.ShouldBe("cancelled");
+        (await street.Shop.GetAsync(cancelled, Token)).ShouldBeNull();
+        await street
+            .Host<IUnitOfWorkFactory>()
+            .ExecuteAsync(
+                $"UPDATE coordination.conversation_turn SET sent_at = {TimeSpan.FromHours(-1):fromNow} WHERE run_id = {resent}",
+                Token
+            );
+        await street.Host<WaitSweep>().SweepAsync(Token);
+        (await blue.WaitAsync(new RunHandle<string>(resent), Street.Patience, Token)).Value.ShouldBe("1:b");
+        var failed = await blue.Conversation(Teller.Contract, "18").SendAsync(new("18", "note pay fail", 900), "1", null, Token);
+        (await blue.WaitAsync(failed.RunId, Street.Patience, Token)).StandingActs.ShouldBe(["teller: refund@1 (done)"]);
+        (await shopLogin.ReadAsync($"SELECT tool FROM coordination.standing_acts('{failed}')")).ShouldBeEmpty();
 
         string Propose(string part) => $"SELECT '' FROM coordination.conversation_propose('{waiting}', 'scribe', 1, {part}, TRUE, '9')";
     }

@@ -1,4 +1,8 @@
+using System.Text;
+using Coordination.Client;
 using Coordination.Contracts;
+using Coordination.Contracts.V1;
+using Coordination.Persistence;
 using Coordination.Workers;
 using Microsoft.Extensions.AI;
 
@@ -24,6 +28,33 @@ internal sealed class Scribe : IAgent<Scribe.Line, string>
         return input.Text == "fail"
             ? throw new PermanentFailure("The line is refused.")
             : $"{count.Value}:{string.Join(',', history.Select(one => one.Text))}";
+    }
+
+    /// <summary>Stores a turn as a client does, whose text is its message id too, and loses its submission.</summary>
+    public static async Task<Guid> LoseAsync(IUnitOfWorkFactory units, string key, string text, CancellationToken cancellationToken)
+    {
+        var line = new Line(text);
+        var plan = Plan.Named("scribe").Step("scribe", "scribe", line, contract: TurnContract.Mark(Contract.Name));
+        var submission = new SubmitRun
+        {
+            RunId = Guid.AllBitsSet,
+            Plan = plan,
+            Requester = "test",
+        };
+        var turn = new NewTurn(
+            new("default", "scribe", key),
+            text,
+            WholeJson.Of(line).GetRawText(),
+            InputIdentity.HashesOf(line, typeof(Line)),
+            []
+        )
+        {
+            Submission = Encoding.UTF8.GetString(ContractJson.Serialize(submission)),
+        };
+        await using var work = units.Create();
+        var sent = await ConversationStore.Of(work.Dialect).SendAsync(work, turn, cancellationToken);
+        await work.CommitAsync(cancellationToken);
+        return sent.RunId!.Value;
     }
 
     internal sealed record Line(string Text);

@@ -25,6 +25,7 @@ public abstract class ScribeApplication(bool onServers) : IAsyncLifetime
             (broker is null ? c.UseInMemory().UseSqlite(database) : c.UseRabbitMq(broker.AbsoluteUri).UsePostgres(database)).AddRuns()
         );
         builder.Services.AddRunClient().AddAgent<Scribe>(Scribe.Contract).AddAgent<Scribe.Sender>("conversation");
+        builder.Services.AddSingleton<Teller.Bank>().AddAgent<Teller>(Teller.Contract).AddAgent<Teller>(Teller.Cashier).AddErasureClient();
         host = builder.Build();
         await Resolve<IServiceProvider>().MigrateFromTemplateAsync(token);
         await host.StartAsync(token);

@@ -11,7 +11,7 @@ internal static class StoredColumns
         ballot_rejection: problems
         budget: changed_by
         conversation: key state labels
-        conversation_turn: message_id added state input reply
+        conversation_turn: message_id added state input reply submission
         dead_letter: detail body meta failures settled_because error
         effect: scope args_hash
         effect_journal: tool args_hash args result detail
@@ -83,6 +83,7 @@ internal static class StoredColumns
         contract_deprecation: agent_type contract successor announced
         contract_schema: agent_type contract hash input_schema output_schema build
         conversation: tenant team agent_type
+        conversation_tombstone: input_hash
         conversation_turn: status
         dead_letter: direction endpoint reason message_type destination content_type settled_by state alike written_by
         decision_use: effect_key step_id
@@ -123,6 +124,7 @@ internal static class StoredColumns
         run_label: tenant kind
         run_message: tenant read_by
         run_rejection: tenant reason watched_by
+        run_reservation: team plan_hash
         run_rerun: from_step
         run_scope: tenant
         run_step: step_id

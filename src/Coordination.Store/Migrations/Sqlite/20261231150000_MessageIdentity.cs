@@ -1,0 +1,31 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
+
+namespace Coordination.Persistence.Migrations.Sqlite;
+
+/// <summary>Keeps the identity of a message beyond its conversation, and the submission of a turn until a host has accepted it.</summary>
+[DbContext(typeof(SqliteMessagingDbContext))]
+[Migration("20261231150000_MessageIdentity")]
+internal sealed class MessageIdentity : Migration
+{
+    protected override void Up(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            ALTER TABLE conversation_turn ADD COLUMN submission TEXT;
+            ALTER TABLE conversation_turn ADD COLUMN resend_at INTEGER;
+
+            CREATE TABLE conversation_tombstone (run_id TEXT NOT NULL PRIMARY KEY, message TEXT NOT NULL, input_hash TEXT NOT NULL, ended_at INTEGER NOT NULL);
+            CREATE INDEX ix_conversation_tombstone_message ON conversation_tombstone (message);
+            CREATE INDEX ix_conversation_tombstone_ended_at ON conversation_tombstone (ended_at);
+            """
+        );
+
+    protected override void Down(MigrationBuilder migrationBuilder) =>
+        migrationBuilder.Sql(
+            """
+            DROP TABLE conversation_tombstone;
+            ALTER TABLE conversation_turn DROP COLUMN submission;
+            ALTER TABLE conversation_turn DROP COLUMN resend_at;
+            """
+        );
+}
