@@ -5,12 +5,18 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Reports code that a replay repeats or changes, and uses of typed contracts that always throw.</summary>
+/// <summary>Reports code that a replay repeats or changes, undeclared failures, and uses of typed contracts that always throw.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class AgentAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.UnrecordedValue, Rules.DirectModelCall, Rules.WriteOutsideEffect, Rules.CertainFailure);
+        ImmutableArray.Create(
+            Rules.UnrecordedValue,
+            Rules.DirectModelCall,
+            Rules.WriteOutsideEffect,
+            Rules.CertainFailure,
+            Rules.UndeclaredFailure
+        );
 
     public override void Initialize(AnalysisContext context)
     {
@@ -32,7 +38,12 @@ public sealed class AgentAnalyzer : DiagnosticAnalyzer
         if (at.ContainingSymbol is IMethodSymbol method && StepBody.IsStep(method))
         {
             var body = new StepBody(at.Operation);
-            foreach (var diagnostic in UnrecordedValues.Check(body).Concat(UnjournaledCalls.Check(body)))
+            foreach (
+                var diagnostic in UnrecordedValues
+                    .Check(body)
+                    .Concat(UnjournaledCalls.Check(body))
+                    .Concat(CaughtFailures.Check(method, at.Operation))
+            )
             {
                 yield return diagnostic;
             }

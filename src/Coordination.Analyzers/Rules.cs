@@ -42,4 +42,13 @@ internal static class Rules
         DiagnosticSeverity.Error,
         isEnabledByDefault: true
     );
+
+    public static readonly DiagnosticDescriptor UndeclaredFailure = new(
+        "COORD005",
+        "A caught failure is not declared",
+        "The step goes on after this call of {0} has failed, and then fails when it returns. Call context.Missing(what, failure) in the handler.",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
 }

@@ -61,7 +61,7 @@ public abstract partial class AgentContext
                 await KeepAsync(Checkpoints.TimeoutPrefix + name, inTime);
             }
 
-            return inTime ? await result : throw new TimeoutException($"'{name}' did not end within {limit}.");
+            return inTime ? await result : throw TimeLimits.Passed(name, limit);
         }
         finally
         {
@@ -91,7 +91,7 @@ public abstract partial class AgentContext
         async Task<T> ExpireAsync(Task sleep)
         {
             await sleep;
-            throw new TimeoutException($"'{name}' did not end within {limit}.");
+            throw TimeLimits.Passed(name, limit);
         }
 
         // The limit cancels the work itself, because AskPerson blocks the thread that started the work.

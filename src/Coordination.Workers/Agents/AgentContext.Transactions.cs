@@ -50,6 +50,7 @@ public abstract partial class AgentContext
             (key, token) =>
             {
                 EffectScope.Current!.SavesOwnEvents = true;
+                EffectScope.Current.RollsBack = true;
                 return EffectReceipts.WriteOnceAsync<TDb>(services, key, WriteAsync, token);
             }
         );

@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 /// <summary>Records how a call ended: with a result, with an error, or by a suspension inside it.</summary>
 internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal, EffectLedger ledger, StepFailures failures)
 {
+    private readonly NestedFailures nestedFailures = new(ledger, failures);
+
     public async Task SucceededAsync<T>(PlannedCall call, EffectScope scope, T result, CallNotes<T>? notes, long started)
     {
         var intent = call.Intent;
@@ -79,27 +81,23 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
         }
 
         var state = ledger.Find(intent.Key)!;
+        var nested = nestedFailures.Judge(intent.Tool, scope, error, verdict);
+        var mayHaveHappened = state.MayHaveHappened && nested is not { Certain: true };
+        verdict = nested ?? verdict;
         // Neither a stopped attempt nor a nested effect's failure says anything about this backend.
-        var isOwn =
-            !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && error is not EffectFailure;
+        var isOwn = !cancellationToken.IsCancellationRequested && !intent.Cancellation.IsCancellationRequested && nested is null;
         var isExcused =
             call.Permit?.Failed(isOwn ? verdict : null, settings.Time.GetElapsedTime(started)) is true && !intent.Tool.FailsFast;
         if (InterruptedBy(intent, cancellationToken) is { } token)
         {
-            var notDone = (verdict.Certain && !state.MayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
+            var notDone = (verdict.Certain && !mayHaveHappened) || intent.Tool.Class == EffectClass.Pure;
             var cause = verdict with { Code = ReasonCode.Cancelled, Detail = EffectHistory.Interrupted };
             var outcome = journal.Outcome(intent, notDone ? EffectStatus.Retryable : EffectStatus.Unknown, cause);
             await RecordAsync(call, WithCost(outcome, intent, scope, verdict.Certain), settings.Time.GetElapsedTime(started));
             throw new OperationCanceledException(EffectHistory.Interrupted, error, token);
         }
 
-        if (error is EffectFailure nested)
-        {
-            // It becomes this call's failure, and a replay will not reach the nested call.
-            failures.Handled(nested);
-        }
-
-        var isFree = verdict.Certain || (intent.Model is not null && HasErrorStatus(error, scope));
+        var isFree = (verdict.Certain && nested is null) || (intent.Model is not null && HasErrorStatus(error, scope));
         if (call.HasFallback && isOwn && YieldsToFallback(verdict, isExcused))
         {
             // The chain's last model owns the retries, so this try uses up none of them.
@@ -115,7 +113,7 @@ internal sealed class CallOutcomes(SessionSettings settings, StepJournal journal
 
         // A read that fails fast counts every refusal as a failure, even one with Retry-After.
         var counted = intent.Tool.FailsFast ? verdict with { RetryAfter = null } : verdict;
-        var status = EffectRules.After(intent.Tool, counted, state.Failures, state.MayHaveHappened);
+        var status = EffectRules.After(intent.Tool, counted, state.Failures, mayHaveHappened);
         if (status == EffectStatus.Unknown)
         {
             failures.MayHaveActed();

@@ -35,6 +35,7 @@ internal sealed class CallFailedException(CallVerdict verdict, Exception? cause 
 /// <item><term>connection broken, timeout, cancelled, a transient database error</term><description>perhaps done, retry</description></item>
 /// <item><term>an unreadable response, a bug in the calling code</term><description>perhaps done, no retry</description></item>
 /// <item><term>an SDK's exception</term><description>retry by the status it carries, else by what it wraps; perhaps done, whatever it says</description></item>
+/// <item><term>a nested call or a child run has failed</term><description>perhaps done, until <see cref="NestedFailures"/> has judged it</description></item>
 /// <item><term>several at once</term><description>not done only if none was, retry only if each is retryable</description></item>
 /// <item><term>anything else</term><description>perhaps done, no retry</description></item>
 /// </list>
@@ -64,6 +65,8 @@ internal static class CallErrors
             ),
             // The failure describes a nested effect, and says nothing about what else this call did.
             EffectFailure nested => new(false, nested.Retryable, nested.Code, nested.Detail, nested.RetryAfter),
+            RunFailure child => new(false, false, Known(child.Run.Reason, ReasonCode.NonRetryable), Text.Bounded(child.Message, 500)),
+            _ when TimeLimits.HasPassed(error) => new(false, false, ReasonCode.DeadlineExceeded, Text.Bounded(error.Message, 500)),
             RunMessageException refusal => new(false, false, ReasonCode.NonRetryable, Text.Bounded(refusal.Message, 500)),
             AggregateException { InnerExceptions.Count: > 0 } several => Together([
                 .. SdkErrors.Each(several).Select(one => Read(one, retryAfter, status, isKeyed)),

@@ -40,13 +40,15 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
         };
         var outcome = journal.Outcome(intent, status);
         outcome = answer is ProbeAnswer<T>.Happened happened ? ResultSerializer.Keep(outcome, happened.Result, notes: null) : outcome;
-        await ledger.SettleAsync(
+        await ResolveAsync(
             intent,
+            known,
             outcome with
             {
                 Code = status == EffectStatus.InDoubt ? ReasonCode.InDoubt : null,
                 Detail = status switch
                 {
+                    EffectStatus.InDoubt when NestedFailures.In(known.Detail) is not null => known.Detail,
                     EffectStatus.InDoubt => why ?? "The probe could not say.",
                     // Keep the original cause, which a failing step must report.
                     EffectStatus.NotDone when known.Detail is { } cause => Text.Bounded($"{cause} It was not done, says the probe.", 500),
@@ -66,7 +68,7 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
             problem = said is null ? "it has no verdict" : ProblemOf<T>(said);
             if (problem is null)
             {
-                await ledger.SettleAsync(intent, said!.In(journal.Record(JournalKind.Signal, intent)));
+                await ResolveAsync(intent, known, said!.In(journal.Record(JournalKind.Signal, intent)));
                 return;
             }
         }
@@ -90,6 +92,16 @@ internal sealed class EffectDoubts(SessionSettings settings, StepJournal journal
                 RefusesAnswer = problem is not null,
             }
         );
+    }
+
+    /// <summary>An effect that did not happen is called again, unless it would only meet the same permanent failure of a nested call.</summary>
+    private async Task ResolveAsync(EffectIntent intent, EffectState known, JournalRecord resolution)
+    {
+        await ledger.SettleAsync(intent, resolution);
+        if (ledger.Find(intent.Key)!.Status == EffectStatus.NotDone && NestedFailures.In(known.Detail) is { } failure)
+        {
+            await ledger.SettleAsync(intent, journal.Outcome(intent, EffectStatus.Failed, failure));
+        }
     }
 
     /// <summary>

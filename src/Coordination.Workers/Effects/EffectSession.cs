@@ -22,6 +22,7 @@ internal sealed partial class EffectSession
     public EffectSession(SessionSettings settings, IEffectJournal records)
     {
         this.settings = settings;
+        ResponseWatch.Begin();
         journal = new StepJournal(settings, records);
         Suspension = new Suspension(settings.Time);
         Values = new TakenValues(journal, settings.Jitter);
@@ -83,6 +84,7 @@ internal sealed partial class EffectSession
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         await ledger.ResumeAsync(cancellationToken);
+        Failures.Restore(Resumed, Find);
         StartHistory();
     }
 
@@ -106,6 +108,12 @@ internal sealed partial class EffectSession
             throw new PermanentFailure(problem, ReasonCode.ContractInvalid);
         }
 
+        Warn(problem);
+    }
+
+    /// <summary>Like <see cref="WarnOrRefuse"/>, for a step that fails anyway.</summary>
+    public void Warn(string problem)
+    {
         settings.Logger.CheckFailed(problem);
         journal.AddLater(journal.Decision(JournalKind.WarningTool, problem));
     }

@@ -11,6 +11,7 @@ internal sealed class StepFailures(StepJournal journal)
     private readonly Lock gate = new();
     private readonly Dictionary<string, EffectFailure> open = new(StringComparer.Ordinal);
     private readonly List<string> missing = [];
+    private readonly UnseenFailures unseen = new(journal);
 
     /// <summary>How often this attempt has requested each permanently failed effect.</summary>
     private readonly Dictionary<string, int> asked = new(StringComparer.Ordinal);
@@ -18,14 +19,14 @@ internal sealed class StepFailures(StepJournal journal)
     /// <summary>Tools that have succeeded in this attempt so far. With parallel calls that depends on timing, so the library tells it to no model.</summary>
     private readonly SortedSet<string> working = new(StringComparer.Ordinal);
 
-    /// <summary>A failure that the agent has neither handled nor declared as missing.</summary>
+    /// <summary>A failure that the agent has neither handled nor declared as missing, with the remedy in its message.</summary>
     public EffectFailure? Concealed
     {
         get
         {
             lock (gate)
             {
-                return open.Values.FirstOrDefault();
+                return open.Values.FirstOrDefault(one => !unseen.IsCovered(one)) is { } failure ? new EffectFailure(failure) : null;
             }
         }
     }
@@ -52,8 +53,7 @@ internal sealed class StepFailures(StepJournal journal)
                 StillWorks = [.. working],
                 Key = intent.Key,
             };
-            open[intent.Key] = failure;
-            return failure;
+            return Add(intent.Key, failure);
         }
     }
 
@@ -84,15 +84,16 @@ internal sealed class StepFailures(StepJournal journal)
         {
             var about = failure.Key ?? failure.Tool;
             asked[about] = asked.GetValueOrDefault(about) + (failure.Retryable ? 0 : 1);
-            return open[about] = failure;
+            return Add(about, failure);
         }
     }
 
-    /// <summary>Tracks a failure that belongs to no single effect.</summary>
+    /// <summary>Tracks a failure as open. One that belongs to no single effect has a name instead of a key.</summary>
     public EffectFailure Add(string about, EffectFailure failure)
     {
         lock (gate)
         {
+            unseen.Note(failure);
             return open[about] = failure;
         }
     }
@@ -131,16 +132,39 @@ internal sealed class StepFailures(StepJournal journal)
     /// <summary>Records that the agent continues without the failed call, and what its result lacks.</summary>
     public void Miss(string what, EffectFailure? failure)
     {
+        List<EffectFailure> declared;
         lock (gate)
         {
-            Remove(one => failure is null || IsSame(one, failure)).ForEach(one => journal.Legacy?.Fallbacks.Record(one));
+            declared = Remove(one => failure is null || IsSame(one, failure));
+            declared.ForEach(one => journal.Legacy?.Fallbacks.Record(one));
             if (missing.Count < MostMissing)
             {
                 missing.Add(Text.Bounded(what, 500));
             }
         }
 
-        journal.AddLater(journal.Decision(MissingSaid, journal.Sealed(what)) with { Code = failure?.Code ?? ReasonCode.Degraded });
+        unseen.Declare(failure, declared);
+        journal.AddLater(
+            journal.Decision(MissingSaid, journal.Sealed(what)) with
+            {
+                Code = failure?.Code ?? ReasonCode.Degraded,
+                ArgsHash = EffectScope.Current?.Key,
+            }
+        );
+    }
+
+    /// <summary>Restores what the agent has declared inside calls that have succeeded, because a replay skips them.</summary>
+    public void Restore(IEnumerable<JournalRecord> records, Func<string, EffectState?> find)
+    {
+        var declared = records.Where(record =>
+            record is { Kind: JournalKind.Decision, Tool: MissingSaid, ArgsHash: { } key }
+            && find(key) is { Status: EffectStatus.Succeeded } call
+            && call.CalledBy == (record.Attempt, record.Epoch)
+        );
+        lock (gate)
+        {
+            missing.AddRange(declared.Select(record => record.Detail).OfType<string>().Take(MostMissing));
+        }
     }
 
     /// <summary>Records what the result lacks although no call has failed for the agent. Only the first cause of each lack is kept.</summary>
@@ -170,12 +194,21 @@ internal sealed class StepFailures(StepJournal journal)
         }
     }
 
-    /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or it has become another call's failure.</summary>
+    /// <summary>The step's result no longer lacks anything because of this failure: a model was told of it, or a fallback is asked.</summary>
     public void Handled(EffectFailure failure)
     {
         lock (gate)
         {
             Remove(one => IsSame(one, failure));
+        }
+    }
+
+    /// <summary>Closes and returns the open failures inside a call that has failed, and whose own failure replaces them.</summary>
+    public List<EffectFailure> TakeInside(EffectScope call)
+    {
+        lock (gate)
+        {
+            return Remove(one => unseen.IsInside(one, call.Key));
         }
     }
 
@@ -193,7 +226,7 @@ internal sealed class StepFailures(StepJournal journal)
     {
         lock (gate)
         {
-            return open.Values.Any(one => IsSame(one, failure));
+            return open.Values.Any(one => IsSame(one, failure) && !unseen.IsCovered(one));
         }
     }
 

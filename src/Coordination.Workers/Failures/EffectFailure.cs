@@ -26,6 +26,19 @@ public sealed class EffectFailure : Exception
         Detail = detail;
     }
 
+    /// <summary>Creates the failure of a step that has returned without declaring this one.</summary>
+    internal EffectFailure(EffectFailure undeclared)
+        : base(
+            $"{Text.Bounded(undeclared.Message, 300).TrimEnd('.')}. The agent returned without declaring this failure. "
+                + "Call context.Missing(what, failure) when you catch it, or let it propagate.",
+            undeclared
+        )
+    {
+        (Tool, Code, Retryable, RetryAfter) = (undeclared.Tool, undeclared.Code, undeclared.Retryable, undeclared.RetryAfter);
+        (Detail, ProviderCode, StillWorks) = (undeclared.Detail, undeclared.ProviderCode, undeclared.StillWorks);
+        (Key, Obstacle) = (undeclared.Key, undeclared.Obstacle);
+    }
+
     /// <summary>The tool's id.</summary>
     public string Tool { get; }
 

@@ -105,12 +105,12 @@ internal sealed record Nondeterminism(string Subject, string Description, params
         Described(
             $"fallback-{failed.Number}",
             name =>
-                $"The agent caught the failure of {name(failed)}, went on to {name(act)}, and returned without calling Missing. A retry could make both.",
+                $"The agent caught the failure of {name(failed)}, went on to {name(act)}, and returned without calling context.Missing. A retry could make both.",
             (Continue, "the failed call is retried, and the later acts stand")
         ) with
         {
             Heading = "The step cannot be retried safely.",
-            Remedy = "code that calls Missing",
+            Remedy = "code that calls context.Missing",
         };
 
     public static Nondeterminism Unreadable(Request request, string problem) =>

@@ -41,6 +41,9 @@ internal abstract class PendingCall(RequestState entry, CancellationToken token)
     public string? Value { get; set; }
     public Exception? Error { get; set; }
 
+    /// <summary>What the execution had <see cref="StepScheduler.Reached"/> when the call's end was delivered; null until then.</summary>
+    public int? DeliveredAt { get; set; }
+
     /// <summary>Whether the effect's function was called for this request.</summary>
     public bool HasCalled { get; set; }
 

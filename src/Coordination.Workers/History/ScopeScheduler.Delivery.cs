@@ -339,7 +339,7 @@ internal sealed partial class ScopeScheduler
         }
 
         deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;
-        call.Entry.DeliveredAfter = Step.History.LastNumber;
+        (call.Entry.DeliveredAfter, call.DeliveredAt) = (Step.History.LastNumber, Step.Reached);
         open.Remove(call);
         return () => RunInline(call, call.Deliver);
     }

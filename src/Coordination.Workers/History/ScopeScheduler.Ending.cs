@@ -18,6 +18,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>Completes when the code has returned and no call is in flight.</summary>
     public Task Drained => drained.Task;
 
+    /// <summary>Whether the code has returned a result.</summary>
+    public bool HasCompleted => hasReturned && thrown is null;
+
     /// <summary>The backoffs that the code has not acted on, as when one branch of <c>Task.WhenAll</c> fails while another waits.</summary>
     public List<PendingCall> UnhandledBackoffs =>
         [

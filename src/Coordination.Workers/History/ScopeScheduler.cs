@@ -138,6 +138,7 @@ internal sealed partial class ScopeScheduler
             if (!IsUnwinding || SavesProgress(request))
             {
                 open.Add(call = new PendingCall<T>(entry, run, token) { IsKnown = entry.Number <= last });
+                Step.Reached = Math.Max(Step.Reached, entry.Number);
                 (inline.Scope == this ? inline.Call : null)?.HasReaction = true;
                 failed.GetValueOrDefault(flow.After)?.HasReaction = true;
                 startsNow = Admit(call);

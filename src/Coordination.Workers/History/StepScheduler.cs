@@ -48,6 +48,9 @@ internal sealed class StepScheduler
     public ScopeScheduler Root { get; }
     public IEnumerable<ScopeScheduler> Scopes => bodies.Values.Prepend(Root);
 
+    /// <summary>The highest number among the awaited requests that this execution has made. A replay reaches the recorded ones one by one.</summary>
+    public int Reached { get; set; }
+
     /// <summary>The execution's clock.</summary>
     public TimeSpan Elapsed => Settings.Time.GetElapsedTime(startedAt);
 

@@ -47,6 +47,9 @@ internal sealed class EffectScope
     /// <summary>Whether the call records its events before it acts, so that the end of a later try must not replace them.</summary>
     public bool SavesOwnEvents { get; set; }
 
+    /// <summary>Whether the call is a transaction, which the failure of a nested call undoes.</summary>
+    public bool RollsBack { get; set; }
+
     /// <summary>Whether a request of the call has got a successful HTTP status.</summary>
     public bool WasAnswered { get; set; }
 

@@ -25,7 +25,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
     {
         if (value.Name == Source)
         {
-            value.Subscribe(this, (name, _, _) => name == Answered || (name == Sending && EffectScope.Current?.Resends is not null));
+            value.Subscribe(this, (name, _, _) => name == Answered || (name == Sending && EffectScope.Current is not null));
         }
     }
 
@@ -35,6 +35,7 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         {
             if (value.Value?.GetType().GetProperty("Request")?.GetValue(value.Value) is HttpRequestMessage sent)
             {
+                EffectScope.Current?.Sent(sent.Method);
                 EffectScope.Current?.Resends?.Sending(sent);
             }
 
@@ -44,7 +45,6 @@ internal sealed class ResponseWatch : IObserver<DiagnosticListener>, IObserver<K
         response ??= value.Value?.GetType().GetProperty("Response");
         var answer = response?.GetValue(value.Value) as HttpResponseMessage;
         EffectScope.Current?.Received(answer);
-        EffectScope.Current?.Sent(answer?.RequestMessage?.Method);
         if (answer?.RequestMessage is { } request)
         {
             EffectScope.Current?.Resends?.Answered(request, answer.StatusCode);

@@ -75,7 +75,7 @@ public sealed class Strict_replay(StrictReplayHost host) : ReplayContract(host.F
             }
         );
 
-        (await QuestionAsync(run)).Question.ShouldContain("without calling Missing");
+        (await QuestionAsync(run)).Question.ShouldContain("without calling context.Missing");
         declares = true;
 
         (await Fleet.OutputAsync(run)).ShouldBe("invoice");

@@ -40,6 +40,20 @@ public sealed class The_analyzer
     public Task Reports_a_write_outside_an_effect(string code, string remedy) => ShouldReportAsync(code, "COORD003", remedy);
 
     [Theory]
+    [InlineData("""try { await context.Read("r", null, _ => Task.FromResult(1)); } catch (EffectFailure) { context.Publish("none"); }""")]
+    [InlineData("""try { await context.Effect("e", EffectClass.Keyed, input, (_, _) => Task.CompletedTask); } catch { }""")]
+    public Task Reports_a_caught_failure_that_nothing_declares(string code) => ShouldReportAsync(code, "COORD005", "context.Missing");
+
+    [Theory]
+    [InlineData("""catch (EffectFailure failure) { context.Missing("r", failure); }""")]
+    [InlineData("""catch (EffectFailure) { } context.Missing("r");""")]
+    [InlineData("""catch (Exception) { throw new PermanentFailure("No."); }""")]
+    [InlineData("""catch (EffectFailure) { await new Echo<int>().ExecuteAsync(1, context, ct); }""")]
+    [InlineData("""catch (TimeoutException) { }""")]
+    public Task Accepts_a_handler_that_declares_or_throws(string handler) =>
+        Accepts("""try { await context.Read("r", null, _ => Task.FromResult(1)); } """ + handler);
+
+    [Theory]
     [InlineData("""services.AddAgent<User>(Agents.Ledger);""", "does not implement IAgent<Booking, Booking>")]
     [InlineData("""services.AddAgent<Base>(Agents.Payer);""", "Register a concrete class")]
     [InlineData("""services.AddAgent<Both>(Agents.Payer);""", "one class for each contract")]
