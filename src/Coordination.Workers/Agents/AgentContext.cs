@@ -6,6 +6,8 @@ namespace Coordination.Workers;
 /// <summary>Describes the attempt that an agent executes, and gives it effects, models and child runs. In tests use <see cref="TestAgentContext"/>.</summary>
 public abstract partial class AgentContext
 {
+    private readonly IReadOnlyDictionary<string, JsonElement> answers = NoAnswers;
+
     private protected AgentContext() { }
 
     /// <summary>The run the step belongs to.</summary>
@@ -30,7 +32,18 @@ public abstract partial class AgentContext
     public required ILogger Logger { get; init; }
 
     /// <summary>Answers to the step's questions, by question id.</summary>
-    public IReadOnlyDictionary<string, JsonElement> Answers { get; init; } = NoAnswers;
+    public IReadOnlyDictionary<string, JsonElement> Answers
+    {
+        get
+        {
+            HasReadAnswers = true;
+            return answers;
+        }
+        init => answers = value;
+    }
+
+    /// <summary>Whether the agent may have used an answer without asking its question again.</summary>
+    internal bool HasReadAnswers { get; private set; }
 
     /// <summary>The decision of the ballot that the plan holds before this step; null if there is none. Pass it to the effect that it allows, whose arguments must be the
     /// step's input.</summary>
@@ -160,7 +173,7 @@ public abstract partial class AgentContext
     /// Declares that the step's result is incomplete. Call it after catching an <see cref="EffectFailure"/>: a step that returns without declaring what is missing fails.
     /// </summary>
     /// <param name="what">What is missing, for a person to read; up to 500 characters.</param>
-    /// <param name="failure">The failure that caused it; null covers every failure so far.</param>
+    /// <param name="failure">The failure that caused it, which also covers the uncaught failures of parallel calls; null covers every failure so far.</param>
     public void Missing(string what, EffectFailure? failure = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(what);
@@ -181,7 +194,7 @@ public abstract partial class AgentContext
     internal StepQuestions Questions =>
         LazyInitializer.EnsureInitialized(
             ref questions,
-            () => new StepQuestions(Answers, SessionIfAny?.Legacy?.Questions ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
+            () => new StepQuestions(answers, SessionIfAny?.Legacy?.Questions ?? new QuestionIds(journal: null), Suspension, SessionIfAny)
         );
 
     /// <summary>Connects the published text, the shared records and the conversation to the step's history.</summary>

@@ -9,7 +9,7 @@ internal sealed partial class StepQuestions
     private readonly Dictionary<(string Id, string? Hash), string?> asked = [];
 
     public Task<T> AskAsync<T>(string questionId, string question, QuestionTerms terms, CancellationToken cancellationToken) =>
-        AskAsync<T>(questionId, question, terms, ending: null, cancellationToken);
+        AskAsync<T>(questionId, question, terms, tool: null, cancellationToken);
 
     /// <summary>Without strict replay, an equal question shares the earlier answer, and so does one whose text has changed for no known reason.</summary>
     public T AskBlocking<T>(StepScheduler scheduler, string questionId, string question, QuestionTerms terms)
@@ -20,9 +20,7 @@ internal sealed partial class StepQuestions
             request = AsAskedBefore(scheduler, request);
         }
 
-        return scheduler.Current.Scope.Threads.Block(
-            ScheduleAsync<T>(request, question, terms, ending: null, isBlocking: true, CancellationToken.None)
-        );
+        return scheduler.Current.Scope.Threads.Block(ScheduleAsync<T>(request, question, terms, isBlocking: true, CancellationToken.None));
     }
 
     private Request AsAskedBefore(StepScheduler scheduler, Request request)
@@ -65,21 +63,20 @@ internal sealed partial class StepQuestions
         }
     }
 
-    /// <summary>Asks a question whose text may end with its number among those of its id.</summary>
+    /// <summary>Asks a question. The text of one that approves a tool's call ends with its number among those of its id.</summary>
     private Task<T> AskAsync<T>(
         string questionId,
         string question,
         QuestionTerms terms,
-        Func<int, string>? ending,
+        string? tool,
         CancellationToken cancellationToken
     ) =>
         session is not { Legacy: null }
             ? AskWithoutHistoryAsync<T>(questionId, question, terms, cancellationToken)
             : ScheduleAsync<T>(
-                new Request(RequestKind.Question, questionId, Digest.Of(terms.Identify(question))),
+                new Request(RequestKind.Question, questionId, Digest.Of(terms.Identify(question))) { Tool = tool },
                 question,
                 terms,
-                ending,
                 isBlocking: false,
                 cancellationToken
             );
@@ -88,7 +85,6 @@ internal sealed partial class StepQuestions
         Request request,
         string question,
         QuestionTerms terms,
-        Func<int, string>? ending,
         bool isBlocking,
         CancellationToken cancellationToken
     )
@@ -101,7 +97,11 @@ internal sealed partial class StepQuestions
                 var number = Enumerable
                     .Range(1, int.MaxValue - 1)
                     .First(one => scheduler.History.Find(QuestionIds.Numbered(questionId, one)) is null);
-                return added with { Key = added.Key ?? QuestionIds.Numbered(questionId, number), Value = ending?.Invoke(number) };
+                return added with
+                {
+                    Key = added.Key ?? QuestionIds.Numbered(questionId, number),
+                    Value = request.Tool is null ? null : Again(number),
+                };
             },
             async call =>
             {

@@ -90,9 +90,7 @@ internal sealed partial class StepQuestions(
         var id = ApprovalId(call);
         if (session is { Legacy: null })
         {
-            return await AskAsync<bool>(id, $"May the agent call {call}", new QuestionTerms(), ending: Again, CancellationToken.None)
-                ? 1
-                : null;
+            return await AskAsync<bool>(id, $"May the agent call {call}", new QuestionTerms(), tool, CancellationToken.None) ? 1 : null;
         }
 
         var number = approvals.AddOrUpdate(id, 1, (_, before) => before + 1);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts;
 
 namespace Coordination.Workers;
@@ -72,12 +73,45 @@ internal static class AgentInvocation
         CancellationToken stop
     )
     {
-        var output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, command.Input, context, stop));
+        JsonElement output;
+        try
+        {
+            output = await context.RunAsync(() => agent.Adapter.ExecuteAsync(services, command.Input, context, stop));
+        }
+        catch (Exception error)
+        {
+            ReportUnusedAnswers(agent, context, error, stop);
+            throw;
+        }
+
+        ReportUnusedAnswers(agent, context, effects?.Failures.Concealed, stop);
         var reply = StepReply.Completed(command, output, effects?.Failures.Missing, effects?.Forgotten, agent.ReportedContract);
         // The host's limits are checked here: if the host refused the reply, the run would wait for it in vain.
         return BodyLimits.Check(reply.Message) is [var problem, ..]
             ? throw new PermanentFailure($"The agent's result is not valid: {problem.Message}", ReasonCode.ContractInvalid)
             : reply.Light();
+    }
+
+    /// <summary>Only the step's last execution reports, because a later one may still use an answer.</summary>
+    private static void ReportUnusedAnswers(AgentRegistration agent, StepContext context, Exception? error, CancellationToken stop)
+    {
+        if (context.Effects is not { Suspension.Signal: null } effects)
+        {
+            return;
+        }
+
+        if (error is null)
+        {
+            new UnusedAnswers(effects).ReportCompleted(context.HasReadAnswers);
+        }
+        else if (
+            error is not SuspendSignal
+            && !stop.IsCancellationRequested
+            && FailureClassifier.Classify(error, agent.Options).Class == FailureClass.Permanent
+        )
+        {
+            new UnusedAnswers(effects).ReportFailed();
+        }
     }
 
     private static async Task<StepReply> UndoAsync(

@@ -43,6 +43,9 @@ internal sealed record Request(RequestKind Kind, string Name, string? Hash = nul
     /// <summary>The model that a prompt addresses. A request that names none matches any.</summary>
     public string? Model { get; init; }
 
+    /// <summary>The tool whose call a question approves.</summary>
+    public string? Tool { get; init; }
+
     /// <summary>What was allocated for the request: an idempotency key, or the id of a question or a submission.</summary>
     public string? Key { get; init; }
 

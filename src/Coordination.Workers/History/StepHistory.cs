@@ -30,6 +30,9 @@ internal sealed class RequestState(Request request, ImmutableHashSet<int> checkp
     public bool IsUnordered { get; set; }
     public bool FollowsRetry { get; set; }
     public bool IsExcused { get; set; }
+
+    /// <summary>The last request of the path that a replay has left by excusing this one; null if the request has ended since.</summary>
+    public int? ExcusedAfter { get; set; }
     public bool IsWithdrawn { get; set; }
 }
 
@@ -41,6 +44,7 @@ internal sealed class StepHistory
     private readonly Dictionary<(RequestKind, string), List<RequestState>> byName = [];
     private readonly List<Request> acts = [];
     private readonly Dictionary<string, RequestState> byKey = new(StringComparer.Ordinal);
+    private int lastCompleted;
 
     /// <summary>The number of entries.</summary>
     public int Length { get; private set; }
@@ -82,11 +86,15 @@ internal sealed class StepHistory
             case Completion completion when Find(completion.Request) is { } state:
                 (state.Completion, state.Position, state.CompletedAfter, state.IsUnordered) = (completion, Length, LastNumber, false);
                 state.FirstCompletedAfter ??= LastNumber;
+                (state.ExcusedAfter, lastCompleted) = (null, Math.Max(lastCompleted, state.Number));
                 LastWait = state.Request.IsWait ? LastNumber : LastWait;
                 break;
             case Amendment amendment:
+                // The requests of the new path have not started yet.
+                int? excusedAfter = amendment.Kind == AmendmentKind.Excused ? amendment.Requests.Append(lastCompleted).Max() : null;
                 foreach (var state in amendment.Requests.Select(Find).OfType<RequestState>())
                 {
+                    state.ExcusedAfter ??= excusedAfter;
                     Amend(state, amendment.Kind);
                 }
 

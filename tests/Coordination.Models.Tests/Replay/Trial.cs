@@ -121,6 +121,8 @@ internal sealed class Trial(int seed, Hops hops, bool isStrict, Change change = 
         output.ShouldBe(reference.Run(program));
         world.Acts.Order().ShouldBe(reference.Acts.Order());
         reference.Unique.ShouldBeUnique();
+        new UnusedAnswers(last.Session).ReportCompleted(hasReadAnswers: false);
+        last.Session.Failures.Missing.ShouldNotContain(lack => lack.StartsWith("unused", StringComparison.Ordinal));
         last.Text.Order().ShouldBe(reference.Text.Order());
         last.Events.Select(one => one.Message.GetProperty("text").GetString()).Order().ShouldBe(reference.Text.Order());
         if (last.IsInConversation)
