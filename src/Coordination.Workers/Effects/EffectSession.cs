@@ -111,9 +111,17 @@ internal sealed partial class EffectSession
         Warn(problem);
     }
 
-    /// <summary>Like <see cref="WarnOrRefuse"/>, for a step that fails anyway.</summary>
+    /// <summary>Reports a problem once in this execution, as <see cref="WarnOrRefuse"/> does without strict checks.</summary>
     public void Warn(string problem)
     {
+        lock (Scheduler.Gate)
+        {
+            if (!divergences.Add(problem))
+            {
+                return;
+            }
+        }
+
         settings.Logger.CheckFailed(problem);
         journal.AddLater(journal.Decision(JournalKind.WarningTool, problem));
     }

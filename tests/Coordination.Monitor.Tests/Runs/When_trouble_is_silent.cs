@@ -94,6 +94,21 @@ public abstract class When_trouble_is_silent(ClerkFixture clerk)
     }
 
     [Fact]
+    public async Task What_strict_checks_would_refuse_is_marked_as_a_warning()
+    {
+        clerk.Script.Work = (context, _) =>
+        {
+            context.Session.WarnOrRefuse("Something is doubtful.");
+            return Task.FromResult<object>(new { done = true });
+        };
+
+        var run = await Host.RunAsync(Support("doubtful"));
+
+        (await MarksAsync(run)).ShouldBe(["warning support: Something is doubtful."]);
+        (await FoundAsync("mark:warning")).ShouldBe([run]);
+    }
+
+    [Fact]
     public async Task Sleeping_is_not_run_time()
     {
         clerk.Script.Work = async (context, _) =>

@@ -45,6 +45,9 @@ internal static class MarkRules
             yield return new(RunMarks.Diverged, step.StepId, difference);
         }
 
+        if (step.Warning is { } problem)
+            yield return new(RunMarks.Warning, step.StepId, problem);
+
         string Answers(long count) => Invariant($"{count:N0} of {step.Answers:N0} model answers {(count == 1 ? "was" : "were")}");
     }
 

@@ -23,6 +23,9 @@ internal sealed record StepActivity(Guid RunId, string StepId)
     /// <summary>One of the differences with which a replay went on; null if there was none.</summary>
     public string? Divergence { get; init; }
 
+    /// <summary>One of the problems that strict checks would have refused; null if there was none.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>Excludes the records that only a replay reads, so that they do not count toward the limits of a page.</summary>
     public static readonly Sql IsNotHistory = Sql.Raw($"(kind <> 'decision' OR coalesce(tool, '') <> '{JournalKind.HistoryTool}')");
 
@@ -43,6 +46,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
             Sum("diverged_answers", HasNote(AnswerNotes.Diverged)),
             Sum("records", IsNotHistory),
             Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.DivergenceTool}' THEN detail END) AS divergence"),
+            Sql.Raw($"min(CASE WHEN kind = 'decision' AND tool = '{JournalKind.WarningTool}' THEN detail END) AS warning"),
         ]
     );
 
@@ -62,6 +66,7 @@ internal sealed record StepActivity(Guid RunId, string StepId)
                 Noted = (row.Long("truncated_answers"), row.Long("empty_answers"), row.Long("diverged_answers")),
                 Records = row.Long("records"),
                 Divergence = row.TextOrNull("divergence"),
+                Warning = row.TextOrNull("warning"),
             },
             cancellationToken
         );
