@@ -1,5 +1,7 @@
 using Coordination.Persistence;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -75,7 +77,13 @@ public static class ClientServiceCollectionExtensions
             all.GetRequiredService<EnvelopeFactory>(),
             all.GetRequiredService<TimeProvider>(),
             all.GetRequiredService<EndsHere>()
-        ));
+        )
+        {
+            OutputCheck = new(
+                all.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance,
+                all.GetService<StrictChecks>() is not null
+            ),
+        });
         services.TryAddSingleton<BodyStore>();
         services.TryAddSingleton<EffectClient>();
         services.TryAddSingleton<StopClient>();

@@ -48,6 +48,9 @@ public sealed class ConversationTurn<TInput, TOutput>
     /// <summary>The agent's output. It has the default value unless the turn has completed.</summary>
     public TOutput? Reply { get; init; }
 
+    /// <summary>Says which member of <see cref="Reply"/> has its default value although the agent may have sent it under another name; null if none.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>When the message was stored.</summary>
     public required DateTimeOffset SentAt { get; init; }
 

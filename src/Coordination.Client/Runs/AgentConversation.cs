@@ -152,7 +152,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
         }
     }
 
-    private static ConversationTurn<TInput, TOutput> ToTurn(StoredTurn turn)
+    private ConversationTurn<TInput, TOutput> ToTurn(StoredTurn turn)
     {
         try
         {
@@ -164,6 +164,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
                 Status = turn.Status,
                 Input = AgentJson.Read<TInput>(JsonElement.Parse(turn.Input), AgentJson.Tolerant)!,
                 Reply = turn.Reply is null ? default : AgentJson.Read<TOutput>(JsonElement.Parse(turn.Reply), AgentJson.Tolerant),
+                Warning = turn.Reply is null ? null : runs.OutputCheck.Apply(turn.RunId, JsonElement.Parse(turn.Reply), typeof(TOutput)),
                 SentAt = turn.SentAt,
                 EndedAt = turn.EndedAt,
             };

@@ -63,6 +63,9 @@ internal sealed record StepCaller(Guid RunId, string StepId, string AgentType, E
     /// <summary>Returns the id of a message that the step is about to send: the given one, or one that a replay gets again. Null without a journal.</summary>
     public Func<string?, string>? MessageId { get; init; }
 
+    /// <summary>Reports a problem that a correct program can also cause. Null without a journal.</summary>
+    public Action<string>? WarnOrRefuse { get; init; }
+
     /// <summary>Null for a step without a history.</summary>
     public IStepCommands? History { get; init; }
 

@@ -5,6 +5,8 @@ namespace Coordination.Workers;
 // Runs that are submitted by a contract.
 public sealed partial class RunClient
 {
+    internal OutputCheck OutputCheck { get; init; } = OutputCheck.Default;
+
 #pragma warning disable RS0026 // The first parameter is required, and no other overload accepts its type.
     /// <summary>Submits a run of one step, as <see cref="SubmitAsync(Contracts.V1.RunPlan, SubmitOptions, CancellationToken)"/> does.</summary>
     /// <param name="agent">The contract of the agent. Its agent type is also the name of the plan and the id of the step.</param>
@@ -32,6 +34,7 @@ public sealed partial class RunClient
     }
 
     /// <summary>Waits until the run has ended, and returns its output.</summary>
+    /// <remarks>The returned run's <see cref="RunInfo.Missing"/> says if a member of the output seems to be renamed. Under strict checks, the call throws instead.</remarks>
     /// <exception cref="RunFailure">The run ended without completing.</exception>
     /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter.</exception>
     /// <exception cref="InvalidOperationException">The run has another input or several outputs, or its output is not a <typeparamref name="TOutput"/>.</exception>

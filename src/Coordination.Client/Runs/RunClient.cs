@@ -313,7 +313,7 @@ public sealed partial class RunClient
 
     /// <summary>Returns the run's current state, or null if the run is not known yet.</summary>
     public Task<RunInfo?> GetAsync(Guid runId, CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(() => results.FindAsync(runId, cancellationToken));
+        CallerContext.Leave(async () => (await results.FindAsync(runId, cancellationToken))?.ReadBy(OutputCheck));
 
     /// <summary>
     /// Returns the agent types that have registered, whether or not a worker is running now. A plan that names another type is rejected, so a program that starts
@@ -325,7 +325,7 @@ public sealed partial class RunClient
     /// <summary>Waits until the run is terminal. The end is detected within a few hundredths of a second.</summary>
     /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter. The message gives its state.</exception>
     public Task<RunInfo> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(() => results.WaitAsync(runId, timeout, cancellationToken));
+        CallerContext.Leave(async () => (await results.WaitAsync(runId, timeout, cancellationToken)).ReadBy(OutputCheck));
 
     /// <summary>Submits a run, and executes a statement in the same commit.</summary>
     internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement alongside, CancellationToken cancellationToken) =>

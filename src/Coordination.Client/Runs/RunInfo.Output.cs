@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 
 namespace Coordination.Workers;
@@ -5,6 +6,8 @@ namespace Coordination.Workers;
 // Typed access to the outputs.
 public sealed partial record RunInfo
 {
+    private OutputReader Reader { get; init; } = new(OutputCheck.Default, Step: null);
+
     /// <summary>Returns the output of a final step, which is one that no other step depends on.</summary>
     /// <exception cref="InvalidOperationException"><see cref="Outputs"/> lacks the step, or its output is not a <typeparamref name="T"/>.</exception>
     public T Output<T>(StepHandle<T> step)
@@ -14,7 +17,10 @@ public sealed partial record RunInfo
     }
 
     /// <inheritdoc cref="Output{T}(StepHandle{T})"/>
-    /// <remarks>Members that <typeparamref name="T"/> does not declare are ignored.</remarks>
+    /// <remarks>
+    /// Members that <typeparamref name="T"/> does not declare are ignored. If the output also lacks one that it declares, the agent may have renamed that member:
+    /// this method then logs a warning and adds an entry to <see cref="Missing"/> or, inside a step, marks the step's run. Under strict checks it throws.
+    /// </remarks>
     public T Output<T>(string stepId)
     {
         if (ErasedAt is { } at)
@@ -31,9 +37,10 @@ public sealed partial record RunInfo
             );
         }
 
+        T value;
         try
         {
-            return AgentJson.Read<T>(output, AgentJson.Tolerant)!;
+            value = AgentJson.Read<T>(output, AgentJson.Tolerant)!;
         }
         catch (JsonException error)
         {
@@ -42,10 +49,33 @@ public sealed partial record RunInfo
                 error
             );
         }
+
+        if (Reader.Check.Apply(RunId, output, typeof(T), Reader.Step) is { } notice)
+        {
+            Reader.Notices.Enqueue($"{stepId}: {notice}");
+        }
+
+        return value;
     }
+
+    /// <summary>Returns a copy whose typed reads are reported to the given client or step.</summary>
+    internal RunInfo ReadBy(OutputCheck check, Action<string>? step = null) => this with { Reader = new(check, step) };
 
     internal T OnlyOutput<T>() =>
         Outputs.Count == 1
             ? Output<T>(Outputs.Keys.First())
             : throw new InvalidOperationException($"Run {RunId} has {Outputs.Count} outputs. Read them with run.Output(step).");
+
+    private IReadOnlyList<string> WithNotices(IReadOnlyList<string> missing) =>
+        Reader.Notices.IsEmpty ? missing : [.. missing.Union(Reader.Notices, StringComparer.Ordinal)];
+
+    /// <summary>Who reads the outputs. That is no part of the run's value, so all readers are equal.</summary>
+    private sealed record OutputReader(OutputCheck Check, Action<string>? Step)
+    {
+        public ConcurrentQueue<string> Notices => LazyInitializer.EnsureInitialized(ref field!);
+
+        public bool Equals(OutputReader? other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

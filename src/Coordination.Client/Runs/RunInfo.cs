@@ -79,9 +79,13 @@ public sealed partial record RunInfo
 
     /// <summary>
     /// What the outputs of the run's steps lack, as up to 100 entries <c>step: what</c>; empty until the run is terminal. An agent has declared each with
-    /// <c>context.Missing</c>, or a fallback model has answered.
+    /// <c>context.Missing</c>, or a fallback model has answered, or <see cref="Output{T}(string)"/> has read a member that seems to be renamed.
     /// </summary>
-    public IReadOnlyList<string> Missing { get; init; } = [];
+    public IReadOnlyList<string> Missing
+    {
+        get => WithNotices(field);
+        init;
+    } = [];
 
     /// <summary>Whether the result lacks something, even if the run has completed. <see cref="Missing"/> says what.</summary>
     public bool IsDegraded => Missing.Count > 0;

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.TestHost;
 
-/// <summary>Finds the members of recorded values that the build's types skip, which a worker does in silence.</summary>
+/// <summary>Finds the members of recorded values that the build's types skip.</summary>
 internal sealed class UnreadMembers
 {
     private readonly ConcurrentQueue<(JsonElement Json, Type Type)> values = new();
@@ -13,7 +12,14 @@ internal sealed class UnreadMembers
     /// <param name="json">The recorded value.</param>
     /// <param name="type">The type that reads it.</param>
     /// <param name="isOwn">Whether the agent wrote the value. It may read part of another's, so then only what looks like a renaming counts.</param>
-    private static string? In(JsonElement json, Type type, bool isOwn) => Paths(json, type, isOwn, "").FirstOrDefault();
+    private static string? In(JsonElement json, Type type, bool isOwn) =>
+        (
+            from one in MemberMatch.Differences(json, type)
+            where (isOwn || one.Lacking.Length > 0) && !one.Contract.Properties.Any(member => member.IsExtensionData)
+            from member in one.Unknown
+            where member.Value.ValueKind != JsonValueKind.Null
+            select $"{one.Path}/{member.Name}"
+        ).FirstOrDefault();
 
     /// <summary>Applies to the calling flow.</summary>
     public void Watch() => AgentJson.TolerantReads.Value = (json, type) => values.Enqueue((json.Clone(), type));
@@ -32,60 +38,4 @@ internal sealed class UnreadMembers
             where path is not null
             select $"A recorded result has a value at {path}, which {value.Type.Name} does not read, so the agent goes on without it."
         ).FirstOrDefault();
-
-    private static IEnumerable<string> Paths(JsonElement json, Type type, bool isOwn, string path) =>
-        (json.ValueKind, ContractOf(type)) switch
-        {
-            (JsonValueKind.Array, { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } item }) => json.EnumerateArray()
-                .SelectMany((one, index) => Paths(one, item, isOwn, $"{path}/{index}")),
-            (JsonValueKind.Object, { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } item }) => json.EnumerateObject()
-                .SelectMany(one => Paths(one.Value, item, isOwn, $"{path}/{one.Name}")),
-            (JsonValueKind.Object, { Kind: JsonTypeInfoKind.Object } contract) => MemberPaths(json, contract, isOwn, path),
-            _ => [],
-        };
-
-    private static IEnumerable<string> MemberPaths(JsonElement json, JsonTypeInfo contract, bool isOwn, string path)
-    {
-        var discriminator = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-        if (discriminator is not null && json.TryGetProperty(discriminator, out var name))
-        {
-            var derived = contract.PolymorphismOptions!.DerivedTypes.FirstOrDefault(one => $"{one.TypeDiscriminator}" == name.ToString());
-            contract = ContractOf(derived.DerivedType ?? contract.Type) ?? contract;
-        }
-
-        var counts =
-            !contract.Properties.Any(one => one.IsExtensionData)
-            && (
-                isOwn
-                || contract.Properties.Any(one =>
-                    (one.Set is not null || one.AssociatedParameter is not null) && !json.TryGetProperty(one.Name, out _)
-                )
-            );
-        return json.EnumerateObject()
-            .Where(member => member.Value.ValueKind != JsonValueKind.Null && member.Name != discriminator)
-            .SelectMany(member =>
-                contract.Properties.FirstOrDefault(one => one.Name == member.Name) is { } declared
-                    ? Paths(
-                        member.Value,
-                        declared.CustomConverter is null ? declared.PropertyType : typeof(JsonElement),
-                        isOwn,
-                        $"{path}/{member.Name}"
-                    )
-                : counts ? [$"{path}/{member.Name}"]
-                : []
-            );
-    }
-
-    private static JsonTypeInfo? ContractOf(Type type)
-    {
-        try
-        {
-            return AgentJson.Reading.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
-        }
-        catch (Exception error) when (error is NotSupportedException or InvalidOperationException)
-        {
-            // The type has a member that JSON cannot describe.
-            return null;
-        }
-    }
 }

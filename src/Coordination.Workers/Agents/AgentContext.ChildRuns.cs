@@ -120,7 +120,7 @@ public abstract partial class AgentContext
         {
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
-            return run;
+            return run.ReadBy(OutputCheck.Default, Session.WarnOrRefuse);
         }
         catch (RunFailure failure)
         {
@@ -129,12 +129,24 @@ public abstract partial class AgentContext
         }
     }
 
-    private static async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
+    private async Task<T> OutputAsync<T>(string name, Task<RunInfo> child)
     {
         var run = await child;
-        return run.Outputs.Count != 1 ? throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid)
-            : AgentValue.TryRead<T>(run.Outputs.Values.First(), $"runs.{name}", ReadRules.Tolerant, out var value, out var problem) ? value!
-            : throw problem!;
+        var output =
+            run.Outputs.Count == 1
+                ? run.Outputs.Values.First()
+                : throw new PermanentFailure($"Child run '{name}' has no single output.", ReasonCode.ContractInvalid);
+        if (!AgentValue.TryRead<T>(output, $"runs.{name}", ReadRules.Tolerant, out var value, out var problem))
+        {
+            throw problem!;
+        }
+
+        if (MemberMatch.Renaming(output, typeof(T)) is { } notice)
+        {
+            Session.WarnOrRefuse($"The output of a child run may be misread. {notice}");
+        }
+
+        return value!;
     }
 
 #pragma warning restore RS0026

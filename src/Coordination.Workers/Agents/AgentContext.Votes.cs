@@ -42,7 +42,7 @@ public abstract partial class AgentContext
         return ChoiceAsync<T>(name, CallChildAsync(name, plan, identity, cancellationToken));
     }
 
-    private static async Task<BallotChoice<T>> ChoiceAsync<T>(string name, Task<RunInfo> child)
+    private async Task<BallotChoice<T>> ChoiceAsync<T>(string name, Task<RunInfo> child)
         where T : struct, Enum
     {
         var output = await OutputAsync<VoteOutput>(name, child);

@@ -58,6 +58,7 @@ internal sealed class StepExecutor(
                     CurrentEffect = () => EffectScope.Current?.Key,
                     FlushAsync = () => effects?.FlushAsync() ?? Task.CompletedTask,
                     MessageId = effects is null ? null : effects.MessageId,
+                    WarnOrRefuse = effects is null ? null : effects.WarnOrRefuse,
                 };
         var context = new StepContext(progress)
         {

@@ -137,6 +137,11 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
 
         var typedInput = ReadInput(input, ReadRules.Strict);
         var typedOutput = ReadOutput(output);
+        if (MemberMatch.Renaming(output, typeof(TOutput)) is { } notice)
+        {
+            context.SessionIfAny?.WarnOrRefuse($"The output to compensate may be misread. {notice}");
+        }
+
         var agent = (ICompensatingAgent<TInput, TOutput>)Resolve(services);
         await agent.CompensateAsync(typedInput, typedOutput, context, cancellationToken);
     }
