@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Microsoft.Extensions.AI;
@@ -17,6 +16,7 @@ public sealed class ConversationContext
     private readonly TurnStart start;
     private readonly EffectSession session;
     private readonly Lazy<TurnMessages> history;
+    private readonly InPlaceEdits edits;
     private readonly StepRecords state;
 
     internal ConversationContext(TurnStart start, EffectSession session)
@@ -37,6 +37,8 @@ public sealed class ConversationContext
             history.IsValueCreated && !fromStart
                 ? history.Value.Watch()
                 : () => history is { IsValueCreated: true, Value.HasChanged: true };
+        edits = new InPlaceEdits(history, session);
+        (session.Scheduler.WatchEdits, session.Scheduler.RestoreEdits) = (edits.Watch, edits.Restore);
     }
 
     /// <summary>The key under which the caller has opened the conversation.</summary>
@@ -46,8 +48,8 @@ public sealed class ConversationContext
     public int Turn => start.Number;
 
     /// <summary>
-    /// The messages that the earlier turns have left, up to 8 MB as JSON. Add this turn's messages yourself; you may also edit or remove earlier ones. Change
-    /// it only in the agent's own code, not inside a tool or an effect.
+    /// The messages that the earlier turns have left, up to 8 MB as JSON. Add this turn's messages yourself; you may also edit or remove earlier ones. Add
+    /// and remove messages only in the agent's own code, not inside a tool or an effect. A tool call that lacks its result, or the reverse, is repaired.
     /// </summary>
     public IList<ChatMessage> History => history.Value;
 
@@ -84,6 +86,7 @@ public sealed class ConversationContext
             throw refusal;
         }
 
+        edits.CatchUp();
         var (added, replaces) = history.IsValueCreated ? Write(history.Value) : default;
         var changes = new TurnChanges(added, replaces, state.Changes!.TryGetValue(StateName, out var value) ? value.GetRawText() : null);
         return changes is { Added: null, State: null } ? null
@@ -95,7 +98,15 @@ public sealed class ConversationContext
     {
         try
         {
-            var (changed, replaces) = messages.Changes();
+            List<HistoryFault> faults = [];
+            var (changed, replaces) = messages.Changes(faults);
+            if (faults.Count > 0)
+            {
+                // Refusing what an earlier turn has left would fail every later one.
+                Action<string> report = faults.Except(messages.InheritedFaults()).Any() ? session.WarnOrRefuse : session.Warn;
+                report(HistoryFault.Describe(faults));
+            }
+
             // A library may replace a value with an equal one of another type, which only the JSON shows.
             if (replaces && StoredMessages.PrefixLength(start.Parts, changed, session.Conversations) is { } kept)
             {
@@ -107,7 +118,7 @@ public sealed class ConversationContext
             _ = StoredMessages.Read(json ?? "[]", new Conversations()).Count();
             return (json, replaces);
         }
-        catch (Exception error) when (error is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
+        catch (Exception error) when (StoredMessages.IsRefusal(error))
         {
             throw new PermanentFailure(
                 $"The conversation's history cannot be stored as JSON. Use plain values in tool results and additional properties. {error.Message}",

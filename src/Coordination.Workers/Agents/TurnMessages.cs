@@ -7,28 +7,37 @@ namespace Coordination.Workers;
 internal sealed class TurnMessages : Collection<ChatMessage>
 {
     private readonly StepScheduler scheduler;
-    private readonly Mark[] loaded;
     private readonly HashSet<ChatMessage> stored;
 
     public TurnMessages(List<ChatMessage> messages, StepScheduler scheduler)
-        : base(messages) => (this.scheduler, loaded, stored) = (scheduler, Marks(messages), [.. messages]);
+        : base(messages) => (this.scheduler, Loaded, stored) = (scheduler, MessageMark.Of(messages), [.. messages]);
+
+    /// <summary>The messages as the earlier turns have left them.</summary>
+    public MessageMark[] Loaded { get; }
 
     /// <summary>Set once a change was refused. The turn then fails, even if a tool loop has passed the refusal to its model.</summary>
     public PermanentFailure? Refusal { get; private set; }
 
-    public bool HasChanged => Differs(loaded);
+    public bool HasChanged => Differs(Loaded);
 
-    /// <summary>Returns the messages to store, and whether they replace the loaded ones.</summary>
-    public (ChatMessage[] Messages, bool Replaces) Changes()
+    /// <summary>Returns the repaired messages to store, and whether they replace the loaded ones.</summary>
+    /// <param name="faults">Takes what the repair has found.</param>
+    public (ChatMessage[] Messages, bool Replaces) Changes(List<HistoryFault> faults)
     {
-        var now = Copy();
-        return StartsWith(now, loaded) ? (now[loaded.Length..], false) : (now, true);
+        ChatMessage[] now = [.. HistoryRepair.ForStorage(Copy(), faults)];
+        return StartsWith(now, Loaded) ? (now[Loaded.Length..], false) : (now, true);
     }
+
+    /// <summary>Returns the faults that the earlier turns have left, including their unanswered calls.</summary>
+    public List<HistoryFault> InheritedFaults() =>
+        HistoryRepair.FaultsOf([.. Loaded.Select(mark => new ChatMessage(mark.Message.Role, mark.Contents))]);
+
+    public MessageMark[] Marks() => MessageMark.Of(Copy());
 
     /// <summary>Returns a test of whether the history has changed since this call.</summary>
     public Func<bool> Watch()
     {
-        var before = Marks(Copy());
+        var before = Marks();
         return () => Differs(before);
     }
 
@@ -58,32 +67,13 @@ internal sealed class TurnMessages : Collection<ChatMessage>
 
     protected override void ClearItems() => Change(base.ClearItems);
 
-    private static Mark[] Marks(IEnumerable<ChatMessage> messages)
+    private static bool StartsWith(ChatMessage[] messages, MessageMark[] prefix)
     {
         var snapshot = new MessageSnapshot();
-        return
-        [
-            .. messages.Select(message =>
-            {
-                snapshot.Take(message);
-                return new Mark(snapshot.ToArray(), message.MessageId, message.CreatedAt);
-            }),
-        ];
+        return messages.Length >= prefix.Length && prefix.Zip(messages).All(pair => pair.First.Matches(pair.Second, snapshot));
     }
 
-    private static bool StartsWith(ChatMessage[] messages, Mark[] prefix)
-    {
-        var snapshot = new MessageSnapshot();
-        return messages.Length >= prefix.Length && prefix.Zip(messages, IsSame).All(isSame => isSame);
-
-        bool IsSame(Mark mark, ChatMessage message)
-        {
-            snapshot.Take(message);
-            return snapshot.Matches(mark.Values) && (mark.Id, mark.CreatedAt) == (message.MessageId, message.CreatedAt);
-        }
-    }
-
-    private bool Differs(Mark[] before) => Copy() is var now && (now.Length != before.Length || !StartsWith(now, before));
+    private bool Differs(MessageMark[] before) => Copy() is var now && (now.Length != before.Length || !StartsWith(now, before));
 
     private ChatMessage[] Copy()
     {
@@ -108,6 +98,4 @@ internal sealed class TurnMessages : Collection<ChatMessage>
             change();
         }
     }
-
-    private sealed record Mark(object?[] Values, string? Id, DateTimeOffset? CreatedAt);
 }

@@ -11,7 +11,7 @@ internal sealed partial class EffectSession
     public Func<string?>? TurnMessage { get; set; }
 
     /// <summary>Journals the message no later than the act that follows, unless the journal has it.</summary>
-    private void NoteTurnMessage()
+    public void NoteTurnMessage()
     {
         if (TurnMessage?.Invoke() is not { } message)
         {

@@ -41,7 +41,13 @@ internal static class AgentInvocation
         // A step that caught a failure and did not declare what its result lacks has not succeeded.
         if (effects?.Failures.Concealed is not { } failure)
         {
-            reply = context.IsInConversation ? reply with { Turn = context.Conversation.Changes() } : reply;
+            if (context.IsInConversation)
+            {
+                reply = reply with { Turn = context.Conversation.Changes() };
+                // Stores the warning about a repaired history.
+                await context.Session.FlushAsync();
+            }
+
             return reply.With(context.SharedRecords.Changes).With(context.Events);
         }
 

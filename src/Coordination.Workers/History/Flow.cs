@@ -6,7 +6,11 @@ internal sealed record Flow(ScopeScheduler Scope)
     // The runtime calls the handler whenever a thread enters or leaves a flow.
     private static readonly AsyncLocal<Flow?> Ambient = new(change =>
     {
-        change.CurrentValue?.Threads?.Enter();
+        if (change.CurrentValue?.Threads is { } threads && threads.Enter())
+        {
+            threads.NoteResumption();
+        }
+
         change.PreviousValue?.Threads?.Leave();
     });
 

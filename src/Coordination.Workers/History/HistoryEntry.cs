@@ -10,6 +10,7 @@ namespace Coordination.Workers;
 [JsonDerivedType(typeof(Amendment), "amendment")]
 [JsonDerivedType(typeof(CallText), "text")]
 [JsonDerivedType(typeof(CallEvents), "events")]
+[JsonDerivedType(typeof(CallEdits), "edits")]
 [JsonDerivedType(typeof(TurnState), "turnState")]
 internal abstract record HistoryEntry;
 
@@ -172,6 +173,24 @@ internal enum AmendmentKind
 
 /// <summary>The conversation's state at the start of the turn. The conversation keeps only its latest state, and an offline replay needs this one.</summary>
 internal sealed record TurnState(string? Json) : HistoryEntry;
+
+/// <summary>The messages of the conversation's history that were edited in place during a call. A later entry replaces an earlier one.</summary>
+internal sealed record CallEdits(string Key, MessageEdit[] Edits) : HistoryEntry
+{
+    /// <summary>Whether the agent's own code has resumed meanwhile after an await that the history does not record.</summary>
+    public bool MayBeAgents { get; init; }
+
+    /// <summary>Whether the agent has got the result of another call meanwhile.</summary>
+    public bool OverlapsOthers { get; init; }
+}
+
+/// <param name="Index">The message's position.</param>
+/// <param name="Before">Its digest before the edit.</param>
+/// <param name="After">Its digest after the edit.</param>
+/// <param name="Json">The edited message; null if it cannot be stored.</param>
+/// <param name="Sources">For each content, the position that the same object had before; -1 for a new one.</param>
+/// <param name="KeepsList">Whether the list of contents is the same object as before.</param>
+internal sealed record MessageEdit(int Index, string Before, string After, string? Json, int[] Sources, bool KeepsList);
 
 /// <summary>The text that one try of a call has published, by name.</summary>
 internal sealed record CallText(string Key, Dictionary<string, string> Texts) : HistoryEntry;

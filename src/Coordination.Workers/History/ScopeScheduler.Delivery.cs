@@ -26,6 +26,9 @@ internal sealed partial class ScopeScheduler
     /// <summary>When a thread last left the scope's code, on the execution's clock.</summary>
     public TimeSpan ActiveAt => TimeSpan.FromTicks(Volatile.Read(ref activeAt));
 
+    /// <summary>The number of results that the scope's code has got. The caller holds the lock.</summary>
+    public int Deliveries => deliveredAt.Count;
+
     /// <summary>Whether the scope's code is executing, as opposed to awaiting or blocking on something.</summary>
     public bool IsBusy => Threads.AreRunning && !(Step.Elapsed - ActiveAt > BlockedAfter && Threads.AreBlocked);
 
@@ -341,7 +344,12 @@ internal sealed partial class ScopeScheduler
         deliveredAt[call.Request.Number] = Step.Elapsed - stalled.Total;
         (call.Entry.DeliveredAfter, call.DeliveredAt) = (Step.History.LastNumber, Step.Reached);
         open.Remove(call);
-        return () => RunInline(call, call.Deliver);
+        var edits = call.Request.Key is { } key && Step.EarlierEdits.Remove(key, out var earlier) ? earlier : null;
+        return () =>
+        {
+            call.Error = (edits is null ? null : Step.RestoreEdits?.Invoke(call.Request.Name, edits)) ?? call.Error;
+            RunInline(call, call.Deliver);
+        };
     }
 
     private Completion CompletionOf(PendingCall call) =>

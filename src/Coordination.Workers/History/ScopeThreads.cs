@@ -8,19 +8,26 @@ internal sealed class ScopeThreads(Action becameIdle)
 
     /// <summary>The threads that wait in <see cref="Block"/>, and so do not count.</summary>
     private readonly HashSet<Thread> parked = [];
+    private int resumptions;
+
+    /// <summary>How often the code has gone on without a delivery, as after <c>Task.Delay</c>.</summary>
+    public int Resumptions => Volatile.Read(ref resumptions);
 
     public bool AreRunning => Any(_ => true);
 
     /// <summary>Whether all of them wait, for example in <c>Task.Result</c>.</summary>
     public bool AreBlocked => !Any(thread => !thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
 
-    public void Enter()
+    /// <summary>Counts the calling thread, and returns whether it was outside the code.</summary>
+    public bool Enter()
     {
         lock (gate)
         {
-            depths[Thread.CurrentThread] = depths.GetValueOrDefault(Thread.CurrentThread) + 1;
+            return (depths[Thread.CurrentThread] = depths.GetValueOrDefault(Thread.CurrentThread) + 1) == 1;
         }
     }
+
+    public void NoteResumption() => Interlocked.Increment(ref resumptions);
 
     public void Leave()
     {

@@ -29,6 +29,10 @@ internal sealed class StepScheduler
             {
                 callEvents[call.Key] = call;
             }
+            else if (entry is CallEdits edits)
+            {
+                EarlierEdits[edits.Key] = edits;
+            }
         }
 
         Idle = new IdleWatch(this) { QuietTime = settings.Replay.QuietTime(History.Progress) };
@@ -64,6 +68,18 @@ internal sealed class StepScheduler
     /// Returns a test of whether the conversation's history has changed since the turn's start (true) or since now (false); null outside a turn.
     /// </summary>
     public Func<bool, Func<bool>>? WatchMessages { get; set; }
+
+    /// <summary>Whether the step is a turn of a conversation.</summary>
+    public bool IsTurn => WatchMessages is not null;
+
+    /// <summary>The edits that calls made in earlier executions, by key, until this one reaches the call.</summary>
+    public Dictionary<string, CallEdits> EarlierEdits { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>In a turn, takes the key of a call that begins, and returns what records its edits of the conversation's history.</summary>
+    public Func<string, Action>? WatchEdits { get; set; }
+
+    /// <summary>In a turn, takes the tool and the edits of a skipped call, and returns the failure to deliver if they are lost.</summary>
+    public Func<string, CallEdits, Exception?>? RestoreEdits { get; set; }
 
     /// <summary>The calling flow. A test calls the agent itself, so its flow begins with the first call.</summary>
     public Flow Current => Flow.Current is { } flow && flow.Scope.Step == this ? flow : new Flow(Root);
@@ -138,6 +154,7 @@ internal sealed class StepScheduler
         // The caller's thread belongs to the enclosing scope, which a blocking call must not hold up.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (caller, effect) = (Current, EffectScope.Current!);
+        var recordEdits = WatchEdits?.Invoke(effect.Key);
         ScopeScheduler scope;
         lock (Gate)
         {
@@ -155,6 +172,7 @@ internal sealed class StepScheduler
         }
         finally
         {
+            (effect.SuspendedBy is null ? recordEdits : null)?.Invoke();
             lock (Gate)
             {
                 bodies.Remove(caller.Call!);

@@ -174,8 +174,11 @@ internal sealed class ModelTries(
         var hasStoredIt = options?.ConversationId is { } stored && FallbackChatClient.OwnerOf(stored).Index == route.Index;
         // A replay sends nothing, and so need not adapt the prompt.
         var sent = new Lazy<(IList<ChatMessage> Prompt, ChatOptions? Options)>(() =>
-            routes.Count == 1 ? (prompt, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, prompt, options)
-        );
+        {
+            var valid =
+                session.Scheduler.IsTurn && options?.ConversationId is null ? HistoryRepair.ForProvider(prompt, to.Provider) : prompt;
+            return routes.Count == 1 ? (valid, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, valid, options);
+        });
         ProviderAnswer? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
@@ -222,6 +225,12 @@ internal sealed class ModelTries(
     )
     {
         var scope = EffectScope.Current!;
+        if (Stream is not null)
+        {
+            // The agent handles the parts during this call, even if it never has to wait for one.
+            session.Scheduler.Root.Threads.NoteResumption();
+        }
+
         ProviderAnswer answer;
         try
         {

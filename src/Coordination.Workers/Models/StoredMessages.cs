@@ -19,6 +19,10 @@ internal static class StoredMessages
     public static string Write(IEnumerable<ChatMessage> messages, Conversations? origins) =>
         new JsonArray([.. messages.Select(message => Write(message, origins))]).ToJsonString(Compact);
 
+    /// <summary>Whether the error says that a message cannot be written or read as JSON.</summary>
+    public static bool IsRefusal(Exception error) =>
+        error is JsonException or NotSupportedException or InvalidOperationException or ArgumentException;
+
     public static IEnumerable<ChatMessage> Read(string part, Conversations origins)
     {
         foreach (var json in JsonElement.Parse(part).EnumerateArray())
@@ -54,7 +58,7 @@ internal static class StoredMessages
         var json = JsonSerializer.SerializeToNode(message, ChatJson.Options)!;
         foreach (var (content, stored) in message.Contents.Zip(json["contents"]!.AsArray()))
         {
-            if (ProviderItems.Write(content.RawRepresentation) is { } item)
+            if (ProviderItems.Write(content.RawRepresentation) is { } item && !IsOutdated(item["json"] as JsonObject, stored!))
             {
                 stored![Item] = item;
             }
@@ -71,6 +75,30 @@ internal static class StoredMessages
         }
 
         return json;
+    }
+
+    /// <summary>Whether the content was edited. An SDK would send the provider's item instead of it, with the text or the arguments from before.</summary>
+    private static bool IsOutdated(JsonObject? item, JsonNode content)
+    {
+        var (text, arguments) = (item?["text"], item?["arguments"] ?? item?["input"]);
+        try
+        {
+            return content["$type"]?.GetValue<string>() switch
+            {
+                "text" => text is JsonValue && !JsonNode.DeepEquals(text, content["text"]),
+                "functionCall" => arguments is not null
+                    && !JsonNode.DeepEquals(
+                        arguments is JsonValue ? JsonNode.Parse(arguments.ToString()) : arguments,
+                        content["arguments"] ?? new JsonObject()
+                    ),
+                _ => false,
+            };
+        }
+        catch (JsonException)
+        {
+            // The model has sent no arguments, or unreadable ones.
+            return false;
+        }
     }
 
     private static void Restore(AIContent content, JsonElement stored, Conversations origins)

@@ -29,7 +29,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         CancellationToken cancellationToken = default
     )
     {
-        List<ChatMessage> prompt = [.. messages];
+        List<ChatMessage> prompt = [.. Answerable(messages)];
         session.Legacy?.Values.Calling(PromptHash.OfLastText(prompt));
         return base.GetResponseAsync(prompt, WithApprovals(options), cancellationToken);
     }
@@ -38,7 +38,7 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
         IEnumerable<ChatMessage> messages,
         ChatOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => base.GetStreamingResponseAsync(messages, WithApprovals(options), cancellationToken);
+    ) => base.GetStreamingResponseAsync(Answerable(messages), WithApprovals(options), cancellationToken);
 
     protected override async ValueTask<object?> InvokeFunctionAsync(FunctionInvocationContext context, CancellationToken cancellationToken)
     {
@@ -68,6 +68,9 @@ internal sealed class ToolLoop : FunctionInvokingChatClient
 
         return await base.InvokeFunctionAsync(context, cancellationToken);
     }
+
+    private IEnumerable<ChatMessage> Answerable(IEnumerable<ChatMessage> messages) =>
+        session.Scheduler.IsTurn ? HistoryRepair.WithoutOpenApprovals(messages) : messages;
 
     private ChatOptions? WithApprovals(ChatOptions? options)
     {
