@@ -9,6 +9,9 @@ namespace Coordination.Client;
 /// <param name="Event">The event, without a cursor.</param>
 internal sealed record FeedRow(long Number, bool EndsRun, FeedEvent Event)
 {
+    /// <summary>Begins the progress note that a worker writes for a suspended step.</summary>
+    public const string WaitNote = "waits for ";
+
     /// <summary>Reads the columns of <see cref="FeedSqlV1.Page"/>.</summary>
     public static FeedRow Read(DbDataReader row, SqlDialect sql)
     {

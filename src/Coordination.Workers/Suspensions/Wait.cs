@@ -11,7 +11,7 @@ internal abstract record Wait(string Reason, string For)
     public static readonly TimeSpan MaxUnwoken = TimeSpan.FromMinutes(30);
 
     /// <summary>The progress note that the step shows meanwhile.</summary>
-    public string Note => $"waits for {For}";
+    public string Note => FeedRow.WaitNote + For;
 
     /// <summary>What wakes the step besides <see cref="WakeKey.Step"/>.</summary>
     public virtual WakeKey? Key => null;
