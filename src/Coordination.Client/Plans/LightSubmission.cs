@@ -53,6 +53,21 @@ internal sealed record LightSubmission(SubmitRun Message, IReadOnlyDictionary<st
             input is { } value && (JsonSize.Of(value) > most || BodyReference.IsIn(value)) ? parts.TakeFrom(value, most) : input;
     }
 
+    /// <summary>Returns a submission with the same id that has only what an erasure leaves. It is for an id that the host will reject.</summary>
+    public LightSubmission WithoutContent() =>
+        Of(
+            new SubmitRun
+            {
+                RunId = Message.RunId,
+                Plan = new()
+                {
+                    Name = Message.Plan.Name,
+                    Steps = [.. Message.Plan.Steps.Select(step => new PlanStep { Id = step.Id, AgentType = step.AgentType })],
+                },
+                Requester = Erased.Text,
+            }
+        );
+
     /// <summary>Returns how many bytes of each input may stay inline so that all inputs fit into the message.</summary>
     private static int MostOfEach(List<int> sizes)
     {

@@ -178,16 +178,22 @@ internal sealed class RunQueries(IUnitOfWorkFactory units)
     /// <summary>The hash of the accepted plan, and the time of the last rejection.</summary>
     internal sealed record Earlier(string? PlanHash, DateTimeOffset? RefusedAt, bool IsErased)
     {
+        /// <summary>An erased id has no run once retention has deleted it, or if a restored backup is older.</summary>
+        public bool HasRun { get; private init; }
+
         public static KeyedRead<Earlier> Query(SqlDialect sql)
         {
             string Columns(string id) =>
                 $"{id}, (SELECT max(plan_hash) FROM {sql.Table("own_run")} WHERE run_id = {id}), "
                 + $"(SELECT max(at) FROM {sql.Table("own_rejection")} WHERE run_id = {id}), "
-                + $"(SELECT max({ErasureTime.Of(sql, "o.run_id")}) FROM {sql.Table("own_run")} o WHERE o.run_id = {id})";
+                + $"{ErasureTime.Of(sql, id)}, (SELECT max(1) FROM {sql.Table("own_run")} WHERE run_id = {id})";
             return new KeyedRead<Earlier>(
                 $"SELECT {Columns("k.id")} FROM {sql.Keys("@ids")} AS k",
                 $"SELECT {Columns("@id")}",
                 row => new Earlier(Text(row, 1), row.IsDBNull(2) ? null : sql.ReadTime(row, 2), !row.IsDBNull(3))
+                {
+                    HasRun = !row.IsDBNull(4),
+                }
             );
         }
     }

@@ -32,10 +32,10 @@ internal sealed class RunSubmissions(
     {
         var (submission, envelope) = Prepare(plan, options);
         await CurrentStep.FlushAsync();
-        var (mustSend, reservation) = await CheckRepeatAsync(submission.Message, options, within: null, cancellationToken);
+        var (toSend, reservation) = await CheckRepeatAsync(submission, options, within: null, cancellationToken);
         try
         {
-            await (mustSend ? StoreAsync(submission, envelope, cancellationToken, reservation, alongside) : Task.CompletedTask);
+            await (toSend is null ? Task.CompletedTask : StoreAsync(toSend, envelope, cancellationToken, reservation, alongside));
         }
         catch (Exception error) when (RunReservation.IsTaken(error))
         {
@@ -66,19 +66,19 @@ internal sealed class RunSubmissions(
             await CurrentStep.FlushAsync();
         }
 
-        var message = ContractOutgoing.To(Wire.RunsEndpoint, run, envelope);
         var store =
             units as IJoinsTransactions ?? throw new NotSupportedException("This store cannot write in a transaction of the application.");
         try
         {
             var transaction = await store.JoinAsync(connection, cancellationToken);
-            var (mustSend, reservation) = await CheckRepeatAsync(run, options, transaction, cancellationToken);
-            if (!mustSend)
+            var (toSend, reservation) = await CheckRepeatAsync(submission, options, transaction, cancellationToken);
+            if (toSend is null)
             {
                 return run.RunId;
             }
 
-            var insertions = BodyStore.Insertions(units.Dialect, run.RunId, submission.Bodies, isPayload: true).ToList();
+            var message = ContractOutgoing.To(Wire.RunsEndpoint, toSend.Message, envelope);
+            var insertions = BodyStore.Insertions(units.Dialect, run.RunId, toSend.Bodies, isPayload: true).ToList();
             try
             {
                 await transaction.WriteAsync(reservation is null ? insertions : [reservation, .. insertions], message, cancellationToken);
@@ -269,36 +269,41 @@ internal sealed class RunSubmissions(
         problem.Message.StartsWith(problem.Path, StringComparison.Ordinal) ? $"{problem.Message}." : $"{problem.Path}: {problem.Message}.";
 
     /// <summary>Rejects a different plan under an existing id. The host does so too, but the caller would mistake the existing run for its own.</summary>
-    /// <returns>Whether the submission must be sent, and the statement that reserves an id which has no run yet.</returns>
-    private async Task<(bool MustSend, Statement? Reservation)> CheckRepeatAsync(
-        SubmitRun run,
+    /// <returns>What must be sent, if anything, and the statement that reserves an id which has no run yet.</returns>
+    private async Task<(LightSubmission? ToSend, Statement? Reservation)> CheckRepeatAsync(
+        LightSubmission submission,
         SubmitOptions? options,
         ICallerTransaction? within,
         CancellationToken cancellationToken
     )
     {
-        var runId = run.RunId;
+        var runId = submission.Message.RunId;
         if (
             options is null or { RunId: null, IdempotencyKey: null }
-            || await queries.EarlierIfHostedAsync(runId, within, cancellationToken) is not var (hash, refusedAt, isErased)
+            || await queries.EarlierIfHostedAsync(runId, within, cancellationToken) is not { } earlier
         )
         {
-            return (true, null);
+            return (submission, null);
         }
 
-        var own = PlanHash.Of(run.Plan);
-        if (hash is not null && hash != own)
+        var own = PlanHash.Of(submission.Message.Plan);
+        if (earlier.PlanHash is { } hash && hash != own)
         {
             throw SubmitRules.Conflict(runId, options);
         }
 
-        if (refusedAt is { } at)
+        if (earlier.RefusedAt is { } at)
         {
             results.ForgetRefusal(runId, at);
         }
 
-        // Repeating an erased run starts nothing, so its content need not pass through the outbox.
-        return (!isErased, hash is null ? RunReservation.Of(units.Dialect, runId, own) : null);
+        // Repeating an erased run starts nothing, so its content must not pass through the outbox. Without the run, the caller needs the host's rejection.
+        if (earlier.IsErased)
+        {
+            return (earlier.HasRun ? null : submission.WithoutContent(), null);
+        }
+
+        return (submission, earlier.PlanHash is null ? RunReservation.Of(units.Dialect, runId, own) : null);
     }
 
     private async Task StoreAsync(
