@@ -46,6 +46,7 @@ if these are missing.
                     step        a step of five minutes
                     properties  30,000 random histories of runs and ballots, and more cases of the other property tests
                     replay      3,000 random agent programs, suspended and replayed
+                    laws        2,000 random histories of requests, failures, erasures and restores
                     simulation  simulated crashes and reordered messages, and every planted bug
                     versions    processes of each release beside the current version
                     day         worker outages, overload and mixed versions

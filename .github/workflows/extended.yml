@@ -30,6 +30,7 @@ jobs:
           - step
           - properties
           - replay
+          - laws
           - simulation
           - versions
           - day

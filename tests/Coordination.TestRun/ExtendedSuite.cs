@@ -52,6 +52,11 @@ internal sealed record ExtendedSuite(string Name, string Description, IReadOnlyL
             [Classes("Models", "Any_program").With("COORDINATION_REPLAY_PROGRAMS", "3000")]
         ),
         new(
+            "laws",
+            "2,000 random histories of requests, failures, erasures and restores",
+            [Classes("TestHost", "Any_history").With(TestSize.Variable, "2000")]
+        ),
+        new(
             "simulation",
             "simulated crashes and reordered messages, and every planted bug",
             // Two cores simulate about three seeds a second, so more would not fit into the suite's hour. Fresh seeds add up over the weeks.

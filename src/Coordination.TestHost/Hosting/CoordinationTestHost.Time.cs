@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 
 namespace Coordination.TestHost;
 
@@ -135,6 +136,23 @@ public sealed partial class CoordinationTestHost
         throw errors.Length == 0 ? new RunFailure(ended) : ExceptionDispatchInfo.SetRemoteStackTrace(new RunFailure(ended), errors);
     }
 #pragma warning restore RS0026
+
+    /// <summary>Makes one pass of the repairs and of retention, whose intervals take real time, and waits until the engine is idle.</summary>
+    /// <remarks>Skipping alone does not do this, because a test reads its runs however long ago they have ended.</remarks>
+    internal Task SweepAsync(CancellationToken cancellationToken) =>
+        CallAsync(
+            async token =>
+            {
+                var workers = Services.GetRequiredService<WorkerOptions>();
+                await Services.GetRequiredService<WaitSweep>().SweepAsync(token);
+                await Services.GetRequiredService<RunRetention>().SweepAsync(token);
+                await Services.GetRequiredService<RetentionSweep>().SweepAsync(token);
+                await Services.GetRequiredService<EffectRetention>().SweepAsync(token);
+                await Services.GetRequiredService<ClaimStore>().CleanAsync(workers.KeepClosedClaims, int.MaxValue, token);
+                return await SettleAsync(token);
+            },
+            cancellationToken
+        );
 
     /// <summary>Also skips the seconds until a submission that names an unknown agent is rejected.</summary>
     private async Task<IdleState> SettleSubmissionsAsync(CancellationToken cancellationToken)

@@ -11,7 +11,9 @@ namespace Coordination.TestHost;
 public sealed partial class CoordinationTestHost : IAsyncDisposable
 {
     private readonly IHost host;
-    private readonly DirectoryInfo folder;
+
+    /// <summary>Null if the database belongs to the caller.</summary>
+    private readonly DirectoryInfo? folder;
     private readonly TestHostOptions options;
 
     /// <summary>Lets one call at a time move the clock.</summary>
@@ -19,7 +21,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
     private bool hasFailed;
     private bool isDisposed;
 
-    private CoordinationTestHost(IHost host, DirectoryInfo folder, TestHostOptions options) =>
+    private CoordinationTestHost(IHost host, DirectoryInfo? folder, TestHostOptions options) =>
         (this.host, this.folder, this.options) = (host, folder, options);
 
     /// <summary>The container with the application's services and the clients, such as <see cref="ScheduleClient"/>.</summary>
@@ -52,11 +54,31 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero, nameof(options));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1), nameof(options));
         var created = Directory.CreateTempSubdirectory("coordination-test-host-");
+        var database = new TestDatabase(Path.Combine(created.FullName, "coordination.db"));
+        return await StartAsync(configure, options, database, created, cancellationToken);
+    }
+
+    /// <summary>Starts a host on a database that outlives it, for a test of restarts and restores.</summary>
+    internal static Task<CoordinationTestHost> StartOnAsync(
+        TestDatabase database,
+        Action<CoordinationBuilder> configure,
+        TestHostOptions options,
+        CancellationToken cancellationToken
+    ) => StartAsync(configure, options, database, created: null, cancellationToken);
+
+    private static async Task<CoordinationTestHost> StartAsync(
+        Action<CoordinationBuilder> configure,
+        TestHostOptions options,
+        TestDatabase database,
+        DirectoryInfo? created,
+        CancellationToken cancellationToken
+    )
+    {
         CoordinationTestHost? test = null;
         try
         {
             var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
-            TestHostServices.AddTo(builder.Services, Path.Combine(created.FullName, "coordination.db"), configure, options);
+            TestHostServices.AddTo(builder.Services, database, configure, options);
             test = new CoordinationTestHost(builder.Build(), created, options);
             await test.host.StartAsync(cancellationToken);
 
@@ -75,7 +97,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
         {
             if (test is null)
             {
-                created.Delete(recursive: true);
+                created?.Delete(recursive: true);
             }
             else
             {
@@ -120,7 +142,7 @@ public sealed partial class CoordinationTestHost : IAsyncDisposable
     {
         try
         {
-            folder.Delete(recursive: true);
+            folder?.Delete(recursive: true);
         }
         catch (IOException)
         {

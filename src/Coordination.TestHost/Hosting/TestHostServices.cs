@@ -1,7 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
 using MassTransit;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,9 +10,13 @@ namespace Coordination.TestHost;
 /// <summary>Registers the embedded engine with the application's services, on a clock that can skip.</summary>
 internal static class TestHostServices
 {
-    public static void AddTo(IServiceCollection services, string file, Action<CoordinationBuilder> configure, TestHostOptions options)
+    public static void AddTo(
+        IServiceCollection services,
+        TestDatabase database,
+        Action<CoordinationBuilder> configure,
+        TestHostOptions options
+    )
     {
-        var clock = new SkippingClock();
         services.ConfigureWorkers(workers =>
         {
             // The lease must outlast a breakpoint.
@@ -27,7 +30,7 @@ internal static class TestHostServices
         services.AddCoordination(coordination =>
         {
             configure(coordination);
-            AddEngine(coordination, file, clock);
+            AddEngine(coordination, database);
         });
         services.AddWorkersSchema().AddRunClient();
         foreach (
@@ -37,7 +40,7 @@ internal static class TestHostServices
             agent.Options.WaitInPlace = TimeSpan.Zero;
         }
 
-        services.RemoveAll<TimeProvider>().AddSingleton<TimeProvider>(clock).AddSingleton(clock);
+        services.RemoveAll<TimeProvider>().AddSingleton<TimeProvider>(database.Clock).AddSingleton(database.Clock);
         services.AddSingleton<IHostLifetime, NoLifetime>().AddSingleton<IdleEngine>();
         services.AddSingleton<AgentErrors>().AddSingleton<ILoggerProvider>(provider => provider.GetRequiredService<AgentErrors>());
         services.AddLogging(logging => logging.AddFilter<AgentErrors>(category: null, LogLevel.Warning));
@@ -49,7 +52,7 @@ internal static class TestHostServices
         }
     }
 
-    private static void AddEngine(CoordinationBuilder coordination, string file, SkippingClock clock)
+    private static void AddEngine(CoordinationBuilder coordination, TestDatabase database)
     {
         if (coordination.Store is not null || coordination.Transport is not null)
         {
@@ -63,18 +66,10 @@ internal static class TestHostServices
             coordination.Isolate();
         }
 
-        coordination.UseInMemory().UseSqlite(file, store => store.Opened = Prepare);
+        coordination.UseInMemory().UseSqlite(database.File, database.Configure);
         if (!coordination.Services.Any(service => service.ServiceType == typeof(RunsOptions)))
         {
             coordination.AddRuns();
-        }
-
-        void Prepare(SqliteConnection connection)
-        {
-            clock.AddTo(connection);
-            using var pragma = connection.CreateCommand();
-            pragma.CommandText = "PRAGMA synchronous = OFF";
-            pragma.ExecuteNonQuery();
         }
     }
 

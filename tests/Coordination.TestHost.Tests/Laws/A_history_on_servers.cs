@@ -1,0 +1,59 @@
+using Coordination.Testing;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>A sample of <see cref="Any_history"/> on PostgreSQL and RabbitMQ, under a team's login.</summary>
+[Trait("needs", "servers"), Trait("kind", "counterexample")]
+public sealed class A_history_on_servers
+{
+    [Fact]
+    public async Task Keeps_the_laws()
+    {
+        await using var installation = await ServerInstallation.StartAsync();
+        foreach (var history in Enumerable.Range(TestSeed.First(0), 3).Select(Generator.Draw).Prepend(Tour()))
+        {
+            var trial = await Trial.RunAsync(history, installation);
+            Assert.True(trial.Violation is null, $"{trial}");
+        }
+    }
+
+    /// <summary>A few random histories would miss most of the rules that PostgreSQL has in its own functions.</summary>
+    private static History Tour()
+    {
+        var count = 0;
+        var (failed, lost, waiting) = (
+            New(Channel.Hosted, Fate.FailsAfterPaying),
+            New(Channel.Hosted),
+            New(Channel.Handwritten, Fate.WaitsAfterPaying)
+        );
+        var (keyed, cancelled, late) = (New(Channel.Submission), New(Channel.Handwritten), New(Channel.Hosted));
+        return new(
+            Seed: -1,
+            Installation.KeepEnded,
+            [
+                failed,
+                new BackUp(),
+                new Lose(lost, Next: null),
+                new Lose(cancelled, new Cancel(cancelled.Request)),
+                waiting,
+                new Cancel(waiting.Request),
+                new Interrupt(New(Channel.Handwritten), Target.Bank, Crashes: true),
+                new Race(keyed, new Send(keyed.Request with { Number = ++count })),
+                new Deploy(new Build(OptionalMembers: 2)),
+                lost,
+                new Delete(Channel.Handwritten),
+                waiting,
+                new Erase(),
+                waiting,
+                late,
+                new Restore(WithFile: true),
+                failed,
+                lost,
+                keyed,
+                late,
+            ]
+        );
+
+        Send New(Channel channel, Fate fate = Fate.Completes) => new(new Request(++count, channel, count, count, fate));
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using Coordination.Testing;
+using Coordination.Workers;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>
+/// The laws of requests, on the whole product: whatever happens between a request and its repeat, it is paid once, and nothing is forgotten or stuck.
+/// A seed determines a history but not the order of threads, so a failure of a race may need several runs to recur.
+/// </summary>
+[Trait("kind", "counterexample")]
+[Trait("run", "alone")]
+[Trait("tier", "ci")]
+public sealed class Any_history(ITestOutputHelper output)
+{
+    /// <summary>Starting a host costs as much as several operations, so histories follow each other on one, each with its own customer.</summary>
+    private const int HistoriesPerInstallation = 10;
+
+    /// <summary>The share of the histories that must contain each operation and reach each <see cref="Outcome"/>.</summary>
+    private const int LeastPercent = 1;
+
+    [Fact]
+    public async Task Keeps_the_laws()
+    {
+        var histories = Enumerable.Range(TestSeed.First(0), TestSize.Of(100, 2_000)).Select(Generator.Draw).ToList();
+        var batches = histories.GroupBy(history => history.KeepConversations).SelectMany(alike => alike.Chunk(HistoriesPerInstallation));
+        var trials = new ConcurrentQueue<Trial>();
+        await Parallel.ForEachAsync(
+            batches,
+            new ParallelOptions { MaxDegreeOfParallelism = 5 },
+            async (batch, _) => (await RunAsync(batch)).ForEach(trials.Enqueue)
+        );
+
+        var reached = Coverage(trials);
+        output.WriteLine(string.Join('\n', reached.Select(one => $"{one.Value, 5} {one.Key}")));
+        output.WriteLine(SuiteFigure.Line(trials.Count, "histories"));
+        output.WriteLine(SuiteFigure.Line(trials.Sum(trial => trial.Applied.Count), "operations"));
+        var failures = trials.Where(trial => trial.Violation is not null).GroupBy(trial => trial.Violation!.Law).OrderBy(law => law.Key);
+        var reports = await Task.WhenAll(failures.Select(ReportAsync));
+        Assert.True(reports is [], string.Concat(reports));
+        reached.Where(one => one.Value < trials.Count * LeastPercent / 100).ShouldBeEmpty();
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task That_repeats_an_erased_submission_without_its_run_stores_no_content(bool isRestored)
+    {
+        var send = new Send(new Request(1, Channel.Submission, Id: 1, Order: 1, Fate.Completes));
+        Operation[] operations = isRestored
+            ? [new BackUp(), send, new Erase(), new Restore(WithFile: true), send]
+            : [send, new Erase(), new Pass(2 * Installation.KeepEnded), send];
+
+        var trial = (await RunAsync(new History(Seed: 0, Installation.KeepEnded, operations)))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+        trial.View.Runs.Values.ShouldHaveSingleItem().Status.ShouldBe(RunInfo.Rejected);
+    }
+
+    private static async Task<List<Trial>> RunAsync(params History[] histories)
+    {
+        List<Trial> trials = [];
+        while (trials.Count < histories.Length)
+        {
+            // A failed history may leave work behind, so the next one gets a new installation.
+            await using var installation = await EmbeddedInstallation.StartAsync(histories[0].KeepConversations);
+            do trials.Add(await Trial.RunAsync(histories[trials.Count], installation));
+            while (trials.Count < histories.Length && trials[^1].Violation is null);
+        }
+
+        return trials;
+    }
+
+    /// <summary>Shrinks the shortest history that breaks a law, and lists the others.</summary>
+    private static async Task<string> ReportAsync(IGrouping<Law, Trial> failures)
+    {
+        var shortest = failures.OrderBy(trial => trial.Applied.Count).ThenBy(trial => trial.History.Seed).ToList();
+        var shrunk = await History.ShrinkAsync(shortest[0], async history => (await RunAsync(history))[0]);
+        var others = shortest.Skip(1).Take(20).Select(trial => $"  seed {trial.History.Seed}: {trial.Violation!.Message.Split('\n')[0]}\n");
+        return $"\nHistories that break law {(int)failures.Key}: {shortest.Count}\n{shrunk}{string.Concat(others)}";
+    }
+
+    /// <summary>Counts the histories with each type of operation and each outcome.</summary>
+    private static Dictionary<string, int> Coverage(IReadOnlyCollection<Trial> trials)
+    {
+        var operations = typeof(Operation)
+            .Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(Operation)))
+            .Select(type => (type.Name, trials.Count(trial => trial.Applied.Any(type.IsInstanceOfType))));
+        var outcomes = Enum.GetValues<Outcome>().Select(one => ($"{one}", trials.Count(trial => trial.Oracle.Outcomes.Contains(one))));
+        return operations.Concat(outcomes).ToDictionary();
+    }
+}

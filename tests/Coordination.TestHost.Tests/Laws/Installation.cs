@@ -1,0 +1,58 @@
+using Coordination.Operations;
+using Coordination.Sagas.Runs;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>The product with its database, and what can happen to them. It serves one history at a time.</summary>
+internal abstract class Installation : IAsyncDisposable
+{
+    /// <summary>The period in which a repeated request must be the same request.</summary>
+    public static readonly TimeSpan KeepEnded = TimeSpan.FromDays(30);
+
+    public Outside Outside { get; set; } = new();
+
+    public Build Build { get; set; } = new();
+
+    /// <summary>The application's client.</summary>
+    public abstract RunClient Runs { get; }
+
+    /// <summary>The services of the running host, which has an operator's rights.</summary>
+    public abstract IServiceProvider Operator { get; }
+
+    public DateTimeOffset Now => Operator.GetRequiredService<TimeProvider>().GetUtcNow();
+
+    /// <summary>How long a turn whose submission was lost may wait although the installation has settled.</summary>
+    public abstract TimeSpan RepairTime { get; }
+
+    protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>Waits until the product has nothing to do. Where that cannot be seen, it waits for the condition, and gives up silently.</summary>
+    public abstract Task SettleAsync(Func<Task<bool>> isSettled, CancellationToken token);
+
+    /// <summary>Skips time, if it can.</summary>
+    public abstract Task PassAsync(TimeSpan time);
+
+    /// <summary>Makes a call whose submission is committed and never reaches a host.</summary>
+    public abstract Task LoseSubmissionAsync(Func<RunClient, Task> call);
+
+    /// <summary>Ends the agents' process in the middle of its work, and starts it again.</summary>
+    public abstract Task CrashAsync();
+
+    public abstract Task BackUpAsync();
+
+    /// <summary>Stops all processes, replaces the database with the last backup, lets the operator work on it, and starts them again.</summary>
+    public abstract Task RestoreAsync(Func<IServiceProvider, Task> beforeStart);
+
+    /// <summary>Returns those of the markers that the database contains.</summary>
+    public abstract Task<IReadOnlyList<string>> FindAsync(IReadOnlyList<string> markers);
+
+    public abstract ValueTask DisposeAsync();
+
+    protected static void AddOperator(IServiceCollection services) =>
+        services.AddErasureClient().AddSingleton<RestoredRuns>().AddSingleton<RestoreDesk>();
+
+    protected static void SetRetention(RunsOptions options, TimeSpan keepConversations) =>
+        (options.KeepEnded, options.KeepConversations) = (KeepEnded, keepConversations);
+}

@@ -1,0 +1,211 @@
+using Coordination.Monitor;
+using Coordination.Operations;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>
+/// One step of a history. It must be valid in every state, and do nothing where it makes no sense, because shrinking removes the steps before it.
+/// To add one, derive from this type, tell the <see cref="Oracle"/> what it has done, and give it a move in <see cref="Generator"/>.
+/// </summary>
+internal abstract record Operation
+{
+    /// <summary>The operations that this one is made of. Shrinking tries each of them in its place.</summary>
+    public virtual IEnumerable<Operation> Parts => [];
+
+    protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>Starts the operation. The trial then waits until the product has settled, and checks the laws.</summary>
+    public abstract Task ApplyAsync(Trial trial);
+}
+
+/// <summary>Sends a request, for the first time or again.</summary>
+internal sealed record Send(Request Request) : Operation
+{
+    public override Task ApplyAsync(Trial trial) => trial.SendAsync(Request, trial.Installation.Runs);
+
+    public override string ToString() => $"send {Request}";
+}
+
+internal sealed record Race(Send First, Send Second) : Operation
+{
+    public override IEnumerable<Operation> Parts => [First, Second];
+
+    public override Task ApplyAsync(Trial trial) => Task.WhenAll(Parts.Select(send => Task.Run(() => send.ApplyAsync(trial), Token)));
+
+    public override string ToString() => $"{First}, and at the same time {Second}";
+}
+
+/// <summary>Sends a request whose submission is lost. The next operation, if any, comes before a host can notice.</summary>
+internal sealed record Lose(Send Send, Operation? Next) : Operation
+{
+    public override IEnumerable<Operation> Parts => Next is null ? [Send] : [Send, Next, this with { Next = null }];
+
+    public override async Task ApplyAsync(Trial trial)
+    {
+        await trial.Installation.LoseSubmissionAsync(runs => trial.SendAsync(Send.Request, runs, isLost: true));
+        await (Next?.ApplyAsync(trial) ?? Task.CompletedTask);
+    }
+
+    public override string ToString() => $"{Send} and lose its submission{(Next is null ? "" : $", then {Next}")}";
+}
+
+internal sealed record Cancel(Request Request) : Operation
+{
+    public override async Task ApplyAsync(Trial trial)
+    {
+        if (trial.Oracle.Cancelling(Request) is not { } receipt)
+            return;
+        await trial.Installation.Runs.CancelAsync(receipt.RunId, "customer", cancellationToken: Token);
+
+        // The host first waits for a submission that may only be late.
+        if (receipt.LostAt is not null)
+            await trial.Installation.PassAsync(TimeSpan.FromSeconds(5));
+    }
+
+    public override string ToString() => $"cancel r{Request.Number}";
+}
+
+/// <summary>Answers the oldest open question.</summary>
+internal sealed record Answer(bool Approves) : Operation
+{
+    public override Task ApplyAsync(Trial trial) =>
+        trial.View.Questions is [var oldest, ..] ? trial.AnswerAsync(oldest, Approves) : Task.CompletedTask;
+
+    public override string ToString() => Approves ? "approve" : "reject";
+}
+
+/// <summary>Approves until no question is open.</summary>
+internal sealed record AnswerAll : Operation
+{
+    public override async Task ApplyAsync(Trial trial)
+    {
+        for (var round = 0; round < 50 && trial.View.Questions is [var oldest, ..]; round++)
+        {
+            await trial.AnswerAsync(oldest, approves: true);
+            await trial.CheckAsync();
+        }
+
+        trial.View.Questions.ShouldBeEmpty();
+    }
+
+    public override string ToString() => "approve everything";
+}
+
+/// <summary>Cancels a run or kills the process, after a target has acted and before the agent has its reply.</summary>
+internal sealed record Interrupt(Operation Cause, Target At, bool Crashes) : Operation
+{
+    public override IEnumerable<Operation> Parts => [Cause];
+
+    public override async Task ApplyAsync(Trial trial)
+    {
+        var sprung = trial.Installation.Outside.SetTrap(At);
+        await Cause.ApplyAsync(trial);
+        using (var stop = CancellationTokenSource.CreateLinkedTokenSource(Token))
+        {
+            var settled = trial.SettleAsync(stop.Token);
+            await Task.WhenAny(sprung, settled);
+            await stop.CancelAsync();
+            await settled.ConfigureAwait(sprung.IsCompleted ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None);
+        }
+
+        trial.Installation.Outside.Reset();
+        if (!sprung.IsCompleted)
+            return;
+        trial.Oracle.Saw(Crashes ? Outcome.CrashDuringCall : Outcome.CancellationDuringCall);
+        await (Crashes ? trial.Installation.CrashAsync() : new Cancel(trial.Oracle.RequestOf(await sprung)).ApplyAsync(trial));
+    }
+
+    public override string ToString() => $"{Cause}, and {(Crashes ? "crash" : "cancel")} during the call of the {At}";
+}
+
+/// <summary>Kills the process while it is idle.</summary>
+internal sealed record Crash : Operation
+{
+    public override Task ApplyAsync(Trial trial) => trial.Installation.CrashAsync();
+
+    public override string ToString() => "crash";
+}
+
+/// <summary>Lets time pass, so that repairs, deadlines and retention take effect.</summary>
+internal sealed record Pass(TimeSpan Time) : Operation
+{
+    public override Task ApplyAsync(Trial trial) => trial.Installation.PassAsync(Time);
+
+    public override string ToString() => Time.Days > 0 ? $"let {Time.Days} days pass" : $"let {Time.Minutes} minutes pass";
+}
+
+internal sealed record Deploy(Build Build) : Operation
+{
+    public override Task ApplyAsync(Trial trial)
+    {
+        trial.Installation.Build = Build;
+        return Task.CompletedTask;
+    }
+
+    public override string ToString() => $"deploy {Build}";
+}
+
+internal sealed record Delete(Channel Channel) : Operation
+{
+    public override Task ApplyAsync(Trial trial)
+    {
+        trial.Oracle.Deleting(Channel);
+        return trial.Installation.Runs.Conversation(Agents.ContractOf<Ask>(Channel), trial.Customer).DeleteAsync(Token);
+    }
+
+    public override string ToString() => $"delete the {Channel} conversation";
+}
+
+/// <summary>Erases the customer by label.</summary>
+internal sealed record Erase : Operation
+{
+    public override async Task ApplyAsync(Trial trial)
+    {
+        // An erasure does not find a submission that no host has accepted.
+        if (trial.Oracle.HasLostTurn)
+            await trial.Installation.PassAsync(trial.Installation.RepairTime);
+        await trial.ResolveDoubtsOfEndedRunsAsync();
+        await trial.CheckAsync();
+        var erasure = trial.Installation.Operator.GetRequiredService<ErasureClient>();
+        var result = await erasure.EraseLabelAsync(Trial.Label, trial.Customer, cancellationToken: Token);
+        trial.Oracle.Erased(result.Refusals, await trial.ReadAsync(), await trial.Installation.FindAsync([trial.Customer]) is not []);
+    }
+
+    public override string ToString() => "erase the customer";
+}
+
+internal sealed record BackUp : Operation
+{
+    public override async Task ApplyAsync(Trial trial)
+    {
+        await trial.Installation.BackUpAsync();
+        trial.Oracle.BackedUp();
+    }
+
+    public override string ToString() => "back up";
+}
+
+/// <summary>Restores the last backup by the steps of the manual.</summary>
+internal sealed record Restore(bool WithFile) : Operation
+{
+    private static readonly Viewer Viewer = Viewer.AtCommandLine("operator");
+
+    public override async Task ApplyAsync(Trial trial)
+    {
+        if (!trial.Oracle.HasBackup)
+            return;
+        var installation = trial.Installation;
+        var file = WithFile ? RestoreFile.Parse((await DeskOf(installation.Operator).SaveAsync(since: null, Token)).ToJson()) : null;
+        trial.Oracle.Restored(WithFile);
+        await installation.RestoreAsync(services => DeskOf(services).BeginAsync(file, Viewer, Token));
+
+        // An effect in doubt would keep its run from being erased again.
+        await trial.ResolveDoubtsOfEndedRunsAsync();
+        await DeskOf(installation.Operator).FinishAsync(file, acceptsRepeats: true, TimeSpan.FromSeconds(20), Viewer, Token);
+    }
+
+    public override string ToString() => $"restore the backup {(WithFile ? "with" : "without")} the file of `restore save`";
+
+    private static RestoreDesk DeskOf(IServiceProvider services) => services.GetRequiredService<RestoreDesk>();
+}

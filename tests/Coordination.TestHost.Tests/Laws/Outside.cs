@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Coordination.Workers;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+internal enum Target
+{
+    Bank,
+    Mailer,
+    Model,
+}
+
+/// <summary>A call that an agent has begun for a request.</summary>
+internal sealed class Call(Target target, int request, string? key)
+{
+    public Target Target => target;
+    public int Request => request;
+    public string? Key => key;
+    public bool HasActed { get; set; }
+
+    /// <summary>Whether a restore has removed the call from the database. The target still remembers it.</summary>
+    public bool IsLost { get; set; }
+
+    public override string ToString() =>
+        $"the {target} {(HasActed ? "acts" : "does not act")} for r{request}{(key is null ? "" : $" under key {key[..6]}")}";
+}
+
+/// <summary>What lies outside the product: a bank that pays once for each key, a mailer that sends every mail, and the model's prompts.</summary>
+internal sealed class Outside
+{
+    private volatile Trap? trap;
+    private volatile bool isCutOff;
+
+    public ConcurrentQueue<Call> Calls { get; } = new();
+
+    public ConcurrentQueue<Prompt> Prompts { get; } = new();
+
+    /// <summary>The requests whose turn has trimmed the history.</summary>
+    public ConcurrentQueue<int> Trims { get; } = new();
+
+    /// <summary>Pays over HTTP, because only that gives a tool's function its idempotency key. Nothing leaves the process.</summary>
+    public async Task<string> PayAsync(Wish wish, CancellationToken token)
+    {
+        using var http = new HttpMessageInvoker(new EffectHttpHandler(new Bank(this, wish)));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://bank.invalid/payments");
+        using var response = await http.SendAsync(request, token);
+        return response.IsSuccessStatusCode ? "paid" : throw new PermanentFailure("The account is closed.");
+    }
+
+    public async Task<string> MailAsync(Wish wish, CancellationToken token)
+    {
+        await CallAsync(new Call(Target.Mailer, wish.Request, key: null), acts: true, token);
+        return wish.Fate == Fate.IsInDoubt ? throw new IOException("The mailer's reply was lost.") : "sent";
+    }
+
+    /// <summary>Makes the next call of a target hang after it has acted. The task returns the number of that call's request.</summary>
+    public Task<int> SetTrap(Target target) => (trap = new Trap(target)).Sprung.Task;
+
+    /// <summary>Makes every call hang before it acts, because a killed process reaches nobody.</summary>
+    public void CutOff() => isCutOff = true;
+
+    public void Reset() => (trap, isCutOff) = (null, false);
+
+    public Task PassTrapAsync(Target target, int request, CancellationToken token) =>
+        trap is { } set && set.Target == target && set.Sprung.TrySetResult(request)
+            ? Task.Delay(Timeout.Infinite, token)
+            : Task.CompletedTask;
+
+    private async Task CallAsync(Call call, bool acts, CancellationToken token)
+    {
+        Calls.Enqueue(call);
+        if (isCutOff)
+            await Task.Delay(Timeout.Infinite, token);
+        call.HasActed = acts;
+        if (acts)
+            await PassTrapAsync(call.Target, call.Request, token);
+    }
+
+    private sealed record Trap(Target Target)
+    {
+        public TaskCompletionSource<int> Sprung { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class Bank(Outside outside, Wish wish) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var (key, pays) = (request.Headers.GetValues(EffectHttpHandler.KeyHeader).Single(), wish.Fate != Fate.IsDeclined);
+            await outside.CallAsync(new Call(Target.Bank, wish.Request, key), pays, cancellationToken);
+            return new HttpResponseMessage(pays ? HttpStatusCode.OK : HttpStatusCode.PaymentRequired);
+        }
+    }
+}

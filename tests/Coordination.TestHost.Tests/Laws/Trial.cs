@@ -1,0 +1,181 @@
+using Coordination.Client;
+using Coordination.Contracts.V1;
+using Coordination.Workers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+/// <summary>One execution of a history. It plays the application and the people, and has the oracle check the laws after each operation.</summary>
+internal sealed class Trial
+{
+    public const string Label = "customer";
+
+    private readonly List<Operation> applied = [];
+    private readonly List<string> story = [];
+    private int toldCalls;
+
+    private Trial(History history, Installation installation)
+    {
+        (History, Installation) = (history, installation);
+        (installation.Outside, installation.Build) = (new Outside(), new Build());
+        Oracle = new Oracle(installation, Customer);
+    }
+
+    public History History { get; }
+
+    public Installation Installation { get; }
+
+    public Oracle Oracle { get; }
+
+    /// <summary>The conversations' key and the label's value. It is part of every id and input too.</summary>
+    public string Customer => $"customer{History.Seed}x";
+
+    /// <summary>The view at the last check.</summary>
+    public View View => Oracle.View;
+
+    /// <summary>The operations up to the first violation.</summary>
+    public IReadOnlyList<Operation> Applied => applied;
+
+    public Violation? Violation { get; private set; }
+
+    private RunClient People => Installation.Operator.GetRequiredService<RunClient>();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public static async Task<Trial> RunAsync(History history, Installation installation)
+    {
+        var trial = new Trial(history, installation);
+        try
+        {
+            foreach (var operation in history.Operations)
+            {
+                trial.applied.Add(operation);
+                trial.story.Add($"{trial.applied.Count, 3}. {operation}");
+                await operation.ApplyAsync(trial);
+                await trial.CheckAsync();
+            }
+        }
+        catch (Exception error) when (!Token.IsCancellationRequested)
+        {
+            trial.Violation = error as Violation ?? new Violation(Law.OperationsSucceed, $"{error}");
+        }
+
+        return trial;
+    }
+
+    public override string ToString() =>
+        $"Seed {History.Seed} breaks {Violation?.Law}: {Violation?.Message}\n"
+        + $"  Conversations are kept for {History.KeepConversations.Days} days.\n{string.Join('\n', story)}\n";
+
+    public async Task SendAsync(Request request, RunClient runs, bool isLost = false)
+    {
+        // The manual forbids this: the key starts a new run.
+        if (!request.IsTurn && Oracle.HasLapsed(request.Id))
+            return;
+        var wish = request.WishOf(Customer);
+        try
+        {
+            var run = await (
+                Installation.Build.OptionalMembers switch
+                {
+                    0 => SendAsync(new Ask($"{wish}")),
+                    1 => SendAsync(new AskWithLocale($"{wish}")),
+                    _ => SendAsync(new AskWithMedium($"{wish}")),
+                }
+            );
+            Tell($"r{request.Number} is accepted as run {$"{run}"[^6..]}");
+            Oracle.Accepted(request, run, isLost);
+        }
+        catch (InvalidOperationException refusal) when (refusal is ConversationException || !request.IsTurn)
+        {
+            Tell($"r{request.Number} is refused: {refusal.Message}");
+            Oracle.Refused(request);
+        }
+
+        Task<RunHandle<Reply>> SendAsync<TInput>(TInput input)
+        {
+            var (contract, options) = (Agents.ContractOf<TInput>(request.Channel), new SubmitOptions { Labels = [new(Label, Customer)] });
+            return request.IsTurn
+                ? runs.Conversation(contract, Customer, plan: WithinADay).SendAsync(input, wish.Marker, options, Token)
+                : runs.SubmitAsync(contract, input, options with { IdempotencyKey = wish.Marker }, WithinADay, Token);
+        }
+
+        static void WithinADay(PlanBuilder plan) => plan.Within(TimeSpan.FromDays(1));
+    }
+
+    /// <summary>Decides on an approval, or tells the truth about an effect in doubt.</summary>
+    public async Task AnswerAsync(OpenQuestion question, bool approves)
+    {
+        if (question.QuestionId.StartsWith(InputRequired.EffectQuestion, StringComparison.Ordinal))
+        {
+            Oracle.Answered(question, approves: null);
+            await ResolveDoubtsAsync(question.RunId);
+            return;
+        }
+
+        Tell($"a person answers {approves} to: {question.Question}");
+        Oracle.Answered(question, approves);
+        await People.AnswerAsync(question.RunId, question.StepId, question.QuestionId, approves, "person", Token);
+    }
+
+    public async Task ResolveDoubtsOfEndedRunsAsync()
+    {
+        foreach (var run in (await ReadAsync()).Runs.Values.Where(run => run is { IsTerminal: true, Status: not RunInfo.Completed }))
+            await ResolveDoubtsAsync(run.RunId);
+    }
+
+    public Task<View> ReadAsync() => View.ReadAsync(Installation.Runs, People, Customer, Oracle.RunIds, Token);
+
+    public Task SettleAsync(CancellationToken token) => Installation.SettleAsync(async () => Oracle.IsSettled(await ReadAsync()), token);
+
+    /// <summary>Waits until the product has settled, and checks the laws.</summary>
+    /// <exception cref="Laws.Violation">A law is broken.</exception>
+    public async Task CheckAsync()
+    {
+        View view;
+        do
+        {
+            await SettleAsync(Token);
+            view = await ReadAsync();
+        } while (await ReleaseHeldStepAsync(view));
+
+        foreach (var call in Installation.Outside.Calls.Skip(toldCalls))
+        {
+            Tell($"{call}");
+            toldCalls++;
+        }
+
+        foreach (var change in Oracle.ChangesIn(view))
+            Tell(change);
+        Oracle.Check(view, Oracle.ErasedMarkers is [_, ..] markers ? await Installation.FindAsync(markers) : []);
+    }
+
+    /// <summary>A new prompt holds a strict agent that has acted. The operator lets it keep the model's answers.</summary>
+    private async Task<bool> ReleaseHeldStepAsync(View view)
+    {
+        var held = view.Questions.FirstOrDefault(question => question.QuestionId.StartsWith("nondeterminism:", StringComparison.Ordinal));
+        if (held is null || !Oracle.Answered(held, approves: null))
+            return false;
+        Tell("the operator releases a held step");
+        Oracle.Saw(Outcome.HeldByNewPrompt);
+        await People.AnswerAsync(held.RunId, held.StepId, held.QuestionId, "keep-answers", "operator", Token);
+        return true;
+    }
+
+    private async Task ResolveDoubtsAsync(Guid runId)
+    {
+        var effects = await Installation.Operator.GetRequiredService<EffectClient>().ListAsync(runId, cancellationToken: Token);
+        foreach (var effect in effects.Where(effect => LeftEffects.IsInDoubt(effect.Status)))
+        {
+            var verdict = Oracle.HasHappened(runId, Tools.TargetOf(effect.Tool)) ? "happened" : "did-not-happen";
+            Tell($"the operator resolves {effect.Tool}: {verdict}");
+            await People.AnswerAsync(runId, effect.StepId, effect.QuestionId, new { verdict, result = "done" }, "operator", Token);
+        }
+    }
+
+    private void Tell(string line)
+    {
+        lock (story)
+            story.Add($"       {line}");
+    }
+}

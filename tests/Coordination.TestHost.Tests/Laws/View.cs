@@ -1,0 +1,46 @@
+using Coordination.Workers;
+
+namespace Coordination.TestHost.Tests.Laws;
+
+internal sealed record Turn(Channel Channel, int Request, Guid RunId, TurnStatus Status)
+{
+    public bool IsOpen => Status is TurnStatus.Queued or TurnStatus.Running;
+}
+
+/// <summary>What the public clients show of one customer.</summary>
+/// <param name="Turns">The turns of both conversations, each in its order.</param>
+/// <param name="Runs">The runs that exist.</param>
+/// <param name="Questions">The open questions of the runs that have not ended.</param>
+internal sealed record View(IReadOnlyList<Turn> Turns, IReadOnlyDictionary<Guid, RunInfo> Runs, IReadOnlyList<OpenQuestion> Questions)
+{
+    public static readonly View Empty = new([], new Dictionary<Guid, RunInfo>(), []);
+
+    public Turn? TurnOf(Request request) => Turns.FirstOrDefault(turn => turn.Request == request.Number);
+
+    /// <summary>Reads in the order of a run's life, so that a view of a working product does not look settled.</summary>
+    public static async Task<View> ReadAsync(
+        RunClient runs,
+        RunClient people,
+        string customer,
+        IEnumerable<Guid> runIds,
+        CancellationToken token
+    )
+    {
+        List<Turn> turns = [];
+        foreach (var channel in new[] { Channel.Handwritten, Channel.Hosted })
+        {
+            var stored = await runs.Conversation(Agents.ContractOf<Ask>(channel), customer).GetTurnsAsync(cancellationToken: token);
+            turns.AddRange(stored.Select(turn => new Turn(channel, Wish.Parse(turn.Input.Prompt).Request, turn.RunId, turn.Status)));
+        }
+
+        Dictionary<Guid, RunInfo> found = [];
+        foreach (var id in runIds.Distinct())
+        {
+            if (await runs.GetAsync(id, token) is { } run)
+                found[id] = run;
+        }
+
+        var questions = await people.GetQuestionsAsync(cancellationToken: token);
+        return new(turns, found, [.. questions.Where(question => found.GetValueOrDefault(question.RunId) is { IsTerminal: false })]);
+    }
+}
