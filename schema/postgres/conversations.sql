@@ -23,12 +23,14 @@ CREATE TRIGGER conversation_tombstones AFTER DELETE ON coordination.conversation
 
 CREATE TABLE coordination.conversation_tombstone (
     run_id uuid NOT NULL,
+    first_run_id uuid NOT NULL,
     message uuid NOT NULL,
     input_hash text NOT NULL,
     ended_at timestamp with time zone NOT NULL,
     CONSTRAINT conversation_tombstone_pkey PRIMARY KEY (run_id)
 );
 CREATE INDEX ix_conversation_tombstone_ended_at ON coordination.conversation_tombstone USING btree (ended_at);
+CREATE INDEX ix_conversation_tombstone_first_run_id ON coordination.conversation_tombstone USING btree (first_run_id);
 CREATE INDEX ix_conversation_tombstone_message ON coordination.conversation_tombstone USING btree (message);
 
 CREATE TABLE coordination.conversation_turn (
@@ -151,11 +153,20 @@ CREATE OR REPLACE FUNCTION coordination.conversation_leave_tombstones()
  SET search_path TO 'pg_catalog', 'pg_temp'
 AS $function$
 BEGIN
-    INSERT INTO coordination.conversation_tombstone (run_id, message, input_hash, ended_at)
-    SELECT t.run_id, left(coordination.conversation_digest('message', OLD.tenant, OLD.team, OLD.agent_type, OLD.key, t.message_id), 32)::uuid,
+    INSERT INTO coordination.conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at)
+    SELECT t.run_id, first_value(t.run_id) OVER (ORDER BY t.number),
+        left(coordination.conversation_digest('message', OLD.tenant, OLD.team, OLD.agent_type, OLD.key, t.message_id), 32)::uuid,
         coordination.conversation_digest(t.input), COALESCE(t.ended_at, clock_timestamp())
     FROM coordination.conversation_turn t WHERE t.conversation_id = OLD.id
     ON CONFLICT DO NOTHING;
+    -- A submission that is lost would never be rejected, and its caller would wait in vain.
+    IF to_regclass('coordination.run_rejection') IS NOT NULL THEN
+        INSERT INTO coordination.run_rejection (message_id, run_id, tenant, at, reason, problems, watched_by)
+        SELECT gen_random_uuid(), t.run_id, OLD.tenant, clock_timestamp(), 'ADMISSION_DENIED',
+            '[{"code":"ADMISSION_DENIED","path":"runId","message":"The conversation was deleted before the turn had started."}]',
+            chr(10) || NULLIF(OLD.team, '') || chr(10)
+        FROM coordination.conversation_turn t WHERE t.conversation_id = OLD.id AND t.status = 'open' AND NOT t.admitted;
+    END IF;
     RETURN NULL;
 END $function$;
 REVOKE EXECUTE ON FUNCTION coordination.conversation_leave_tombstones() FROM PUBLIC;

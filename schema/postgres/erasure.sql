@@ -83,5 +83,5 @@ AS $function$
 BEGIN
     PERFORM coordination.require_right('SELECT', 'erasure', 'own_run', 'step_claim', 'feed_event', 'dead_letter');
     RETURN (SELECT e.erased_at FROM coordination.erasure e WHERE e.id = of_id AND (left(CAST(SESSION_USER AS text), 5) <> 'team-'
-        OR e.tenant = (SELECT t.tenant FROM coordination.team t WHERE t.name = substr(SESSION_USER, 6) COLLATE "default")));
+        OR e.tenant = 'unknown' OR e.tenant = (SELECT t.tenant FROM coordination.team t WHERE t.name = substr(SESSION_USER, 6) COLLATE "default")));
 END $function$;

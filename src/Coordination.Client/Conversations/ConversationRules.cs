@@ -11,10 +11,10 @@ internal static class ConversationRules
     /// <summary>The path of the problem that a host stores in place of a run, if a turn is cancelled or expires before its submission has arrived.</summary>
     public const string UnacceptedPath = "turn";
 
-    /// <summary>The additional property that marks the messages which a host has added to the history for a turn that did not complete.</summary>
+    /// <summary>The additional property that marks the <see cref="ActMessages"/> in a history.</summary>
     public const string UnfinishedMark = "coordination:unfinishedTurn";
 
-    /// <summary>The history keeps this many characters of such a turn's message.</summary>
+    /// <summary>The history keeps this many characters of the user's message among them.</summary>
     public const int MaxUnfinishedText = 16_000;
 
     public const int MaxInputBytes = 1024 * 1024;

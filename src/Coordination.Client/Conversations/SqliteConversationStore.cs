@@ -6,6 +6,9 @@ namespace Coordination.Client;
 /// <summary>Applies <see cref="ConversationRules"/> in this process. SQLite has one writer and no logins.</summary>
 internal sealed class SqliteConversationStore : ConversationStore
 {
+    private const string DeletedBeforeStart =
+        """[{"code":"ADMISSION_DENIED","path":"runId","message":"The conversation was deleted before the turn had started."}]""";
+
     public override async Task<SentTurn> SendAsync(IUnitOfWork work, NewTurn turn, CancellationToken cancellationToken)
     {
         var message = TurnIdentity.MessageOf(turn.To, team: "", turn.MessageId);
@@ -81,7 +84,8 @@ internal sealed class SqliteConversationStore : ConversationStore
     {
         var turns = await work.QueryAsync(
             $"""
-            SELECT c.tenant, c.agent_type, c.key, t.message_id, t.run_id, t.input, t.ended_at
+            SELECT c.tenant, c.agent_type, c.key, t.message_id, t.run_id, t.input, t.ended_at,
+              first_value(t.run_id) OVER (PARTITION BY c.id ORDER BY t.number) AS first_run_id, t.status = 'open' AND NOT t.admitted AS is_unaccepted
             FROM conversation c JOIN conversation_turn t ON t.conversation_id = c.id WHERE c.id {ids:in}
             """,
             row =>
@@ -93,18 +97,30 @@ internal sealed class SqliteConversationStore : ConversationStore
                         row.Text("message_id")
                     ),
                     InputIdentity.HashOf(row.Text("input")),
-                    row.TimeOrNull("ended_at")
+                    row.TimeOrNull("ended_at"),
+                    row.Id("first_run_id"),
+                    row.Bool("is_unaccepted") ? row.Text("tenant") : null
                 ),
             cancellationToken
         );
-        foreach (var (runId, message, inputHash, endedAt) in turns)
+        foreach (var (runId, message, inputHash, endedAt, firstRunId, tenantIfUnaccepted) in turns)
         {
             work.Execute(
                 $"""
-                INSERT INTO conversation_tombstone (run_id, message, input_hash, ended_at)
-                VALUES ({runId}, {message}, {inputHash}, COALESCE({endedAt}, {Sql.Now})) ON CONFLICT DO NOTHING
+                INSERT INTO conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at)
+                VALUES ({runId}, {firstRunId}, {message}, {inputHash}, COALESCE({endedAt}, {Sql.Now})) ON CONFLICT DO NOTHING
                 """
             );
+            if (tenantIfUnaccepted is not null)
+            {
+                // A submission that is lost would never be rejected, and its caller would wait in vain.
+                work.Execute(
+                    $"""
+                    INSERT INTO run_rejection (message_id, run_id, tenant, at, reason, problems)
+                    VALUES ({Guid.NewGuid()}, {runId}, {tenantIfUnaccepted}, {Sql.Now}, 'ADMISSION_DENIED', {DeletedBeforeStart})
+                    """
+                );
+            }
         }
     }
 

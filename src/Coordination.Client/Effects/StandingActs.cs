@@ -14,7 +14,7 @@ internal static class StandingActs
     {
         if (!sql.IsSqlite)
         {
-            return $"SELECT * FROM coordination.standing_acts({runId}) LIMIT {MaxListed}";
+            return $"SELECT * FROM coordination.standing_acts({runId}) LIMIT {MaxListed + 1}";
         }
 
         Sql effects = $"""
@@ -28,7 +28,7 @@ internal static class StandingActs
             WITH RECURSIVE tree (id) AS (SELECT {runId} UNION SELECT c.run_id FROM tree JOIN run_child c ON c.parent_run_id = tree.id)
             {Sql.If(hasEffects, effects)}
             SELECT c.run_id, NULL AS step_id, NULL AS tool, NULL AS status FROM tree JOIN run_chain c ON c.origin_run_id = tree.id WHERE c.kind = 'detached'
-            LIMIT {MaxListed}
+            LIMIT {MaxListed + 1}
             """;
     }
 
@@ -36,7 +36,8 @@ internal static class StandingActs
     {
         var sql = units.Dialect;
         var hasEffects = !sql.IsSqlite || await units.QueryAsync(sql.TableExists("effect"), _ => true, cancellationToken) is [_];
-        return await units.QueryAsync(Query(sql, runId, hasEffects), row => Describe(row, runId), cancellationToken);
+        var acts = await units.QueryAsync(Query(sql, runId, hasEffects), row => Describe(row, runId), cancellationToken);
+        return acts.Count > MaxListed ? [.. acts.Take(MaxListed), "and more, which `coordination effects list` shows"] : acts;
     }
 
     public static string Describe(Row row, Guid runId)

@@ -24,6 +24,9 @@ internal static class JournalKind
     /// <summary>The tool of a decision whose result is the user's message of a turn, as the agent had worded it before an act.</summary>
     public const string TurnMessageTool = "turn-message";
 
+    /// <summary>The tool of a decision with an excerpt of the arguments of a turn's submission, ballot or message, under the hash that its request has.</summary>
+    public const string TurnCommandTool = "turn-command";
+
     /// <summary>The tool of a decision that reports what strict checks would have refused.</summary>
     public const string WarningTool = "warning";
 }

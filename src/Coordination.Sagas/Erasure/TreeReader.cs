@@ -128,6 +128,8 @@ internal sealed class TreeReader(IUnitOfWork work, OptionalTables tables, Cancel
             UNION ALL SELECT joined_run_id, run_id, 'join' FROM coordination.run_join WHERE run_id {these} OR joined_run_id {these}
             UNION ALL SELECT f.run_id, t.run_id, 'turn' FROM {Turns} WHERE t.run_id {these}
             UNION ALL SELECT f.run_id, t.run_id, 'turn' FROM {Turns} WHERE f.run_id {these}
+            UNION ALL SELECT first_run_id, run_id, 'turn' FROM coordination.conversation_tombstone
+              WHERE (run_id {these} OR first_run_id {these}) AND run_id <> first_run_id
             {Sql.If(hasBallots, ballots)}
             """,
             row => new Link(row.Id("upper_id"), row.Id("lower_id"), row.Text("kind")),

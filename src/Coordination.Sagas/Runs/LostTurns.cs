@@ -33,7 +33,7 @@ internal sealed class LostTurns(IUnitOfWorkFactory units, EnvelopeFactory envelo
               AND NOT EXISTS (SELECT 1 FROM coordination.outbox o
                 WHERE o.due_at < (SELECT {TimeSpan.FromMinutes(
                 1
-            ):fromNow}) AND o.group_id = t.run_id AND o.message_type LIKE 'run.submit.%')
+            ):fromNow}) AND o.group_id = t.run_id AND o.message_type IN ('run.submit.v1', 'run.cancel.v1'))
               AND NOT EXISTS (SELECT 1 FROM coordination.own_submission_letter d WHERE d.group_id = t.run_id)
             ORDER BY t.sent_at LIMIT {PageSize}
             """,

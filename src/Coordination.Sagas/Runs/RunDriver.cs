@@ -15,10 +15,6 @@ namespace Coordination.Sagas.Runs;
 public sealed class RunDriver
 {
     private const int CancelTimes = 8;
-
-    /// <summary>After this many deliveries, or 1.5 s, a cancellation no longer waits for the submission of a turn.</summary>
-    private const int CancelTimesOfTurn = 4;
-
     private readonly RunLimits limits;
     private readonly RunStore store;
     private readonly RunMail mail;
@@ -284,7 +280,7 @@ public sealed class RunDriver
 
     /// <summary>
     /// Handles a message whose run is not stored. A request for a joined submission goes on to its run. A cancellation may have overtaken its submission, so it is
-    /// delivered again after 0.1 s, 0.2 s and so on, and is refused if there is no run after 25 s.
+    /// delivered again after 0.1 s, 0.2 s and so on, and is refused if there is no run after 25 s. That of a turn takes effect at once.
     /// </summary>
     internal async Task HandleMissingAsync(IRunMessage message, RunDelivery delivery)
     {
@@ -292,11 +288,7 @@ public sealed class RunDriver
         if (await HandleErasedAsync(message, saga: null, delivery))
             return;
         var times = Envelope.DefaultHops - cause.HopsLeft;
-        if (
-            message is CancelRun
-            && times >= CancelTimesOfTurn
-            && await ConversationTurns.CancelUnacceptedAsync(message.RunId, mail, delivery)
-        )
+        if (message is CancelRun && await ConversationTurns.CancelUnacceptedAsync(message.RunId, mail, delivery))
             return;
         if (await RunJoins.ReaddressAsync(message, delivery) is { } readdressed)
             mail.Forward(work, cause, team, readdressed);

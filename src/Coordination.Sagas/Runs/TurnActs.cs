@@ -8,7 +8,7 @@ namespace Coordination.Sagas.Runs;
 /// <summary>Reads the acts of a turn that ends without completing. Teams write the journal, so its JSON may have any shape.</summary>
 internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken cancellationToken)
 {
-    private const int Limit = UnfinishedTurn.MaxActs + 1;
+    private const int Limit = ActMessages.MaxActs + 1;
 
     /// <summary>Returns the part that the turn adds to the history; null if it has no acts.</summary>
     public async Task<string?> PartAsync(TurnEnd end)
@@ -17,49 +17,87 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
         var effects = hasJournal && !end.IsCompensated ? await EffectsAsync() : [];
         var records = hasJournal ? await RecordsAsync([.. effects.Select(effect => effect.Key)]) : [];
         var ofEffects = records.ToLookup(record => record.Key, StringComparer.Ordinal);
+        var history = records
+            .Where(record => record is { Kind: JournalKind.Intent } or { Kind: JournalKind.Decision, Tool: JournalKind.HistoryTool })
+            .SelectMany(record => record.Result?.AsItems() ?? [])
+            .ToLookup(entry => entry.At("type").AsString(), StringComparer.Ordinal);
+        var toolCalls = history["request"]
+            .Where(IsToolCall)
+            .Select(request => request.At("key").AsString())
+            .ToHashSet(StringComparer.Ordinal);
         List<TurnAct> acts =
         [
-            .. effects.Select(effect => new TurnAct(
-                effect.Tool.Split('@')[0],
-                ofEffects[effect.Key].LastOrDefault(record => record.Kind == JournalKind.Intent)?.Args,
-                effect.IsDone,
-                ofEffects[effect.Key].LastOrDefault(record => record.Kind is JournalKind.Outcome or JournalKind.Signal)?.Result
-            )),
-            .. Commands(records),
+            .. effects.Select(effect =>
+                effect.Act with
+                {
+                    Arguments = ofEffects[effect.Key].LastOrDefault(record => record.Kind == JournalKind.Intent)?.Args,
+                    Result = ofEffects[effect.Key]
+                        .LastOrDefault(record => record.Kind is JournalKind.Outcome or JournalKind.Signal && toolCalls.Contains(effect.Key))
+                        ?.Result,
+                }
+            ),
+            .. Commands(history, records),
             .. await ChildRunsAsync(hasJournal),
         ];
         if (acts.Count == 0)
             return null;
         var message = records.LastOrDefault(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.TurnMessageTool });
-        return UnfinishedTurn.Write(runId, end.Status, message?.Result?.AsString() ?? UnfinishedTurn.MessageOf(await InputAsync()), acts);
+        var ending = end.Status switch
+        {
+            TurnStatus.Cancelled => "was cancelled",
+            TurnStatus.Expired => "expired",
+            _ => "failed",
+        };
+        var text = message?.Result?.AsString() ?? ActMessages.MessageOf(await InputAsync());
+        return ActMessages.Write(runId, text, acts, $"{ending} before its reply");
     }
 
+    /// <summary>Whether a model has asked for the call. The result of any other was for the agent's code, and may be confidential.</summary>
+    private static bool IsToolCall(JsonElement request) =>
+        request.At("scope").AsString() is null && request.At("branch").AsString()?.Contains('/', StringComparison.Ordinal) is true;
+
     /// <summary>Finds the submissions, ballots and messages in the step's history, except those that a client has refused.</summary>
-    private static IEnumerable<TurnAct> Commands(IReadOnlyList<Entry> records)
+    private static IEnumerable<TurnAct> Commands(ILookup<string?, JsonElement> history, IReadOnlyList<Entry> records)
     {
-        var history = records
-            .Where(record => record is { Kind: JournalKind.Intent } or { Kind: JournalKind.Decision, Tool: JournalKind.HistoryTool })
-            .SelectMany(record => record.Result?.AsItems() ?? [])
-            .ToLookup(entry => entry.At("type").AsString(), StringComparer.Ordinal);
         var completions = history["completion"].ToLookup(entry => entry.At("request").AsInteger());
+        var arguments = records
+            .Where(record => record is { Kind: JournalKind.Decision, Tool: JournalKind.TurnCommandTool })
+            .ToLookup(record => record.Hash, record => record.Result, StringComparer.Ordinal);
         return from request in history["request"].DistinctBy(entry => entry.At("number").AsInteger())
             where request.At("kind").AsString() == "command"
             let completion = completions[request.At("number").AsInteger()].LastOrDefault()
             let result = completion.At("value").AsString()
             where result is not null || completion.At("threw").ValueKind != JsonValueKind.True
-            select new TurnAct(request.At("name").AsString() ?? "", null, result is not null, Parse(result));
+            select new TurnAct(
+                request.At("name").AsString() ?? "",
+                arguments[request.At("hash").AsString()].FirstOrDefault(),
+                result is null ? TurnAct.Unknown : TurnAct.Done
+            )
+            {
+                Result = Parse(result),
+            };
     }
 
     private static JsonElement? Parse(string? json) => json is null ? null : UntrustedJson.Parse(Encoding.UTF8.GetBytes(json));
 
-    private ValueTask<IReadOnlyList<(string Key, string Tool, bool IsDone)>> EffectsAsync() =>
+    /// <summary>Of too many effects, it reads the latest of those that do harm if they are repeated.</summary>
+    private ValueTask<IReadOnlyList<(string Key, TurnAct Act)>> EffectsAsync() =>
         work.QueryAsync(
             $"""
-            SELECT effect_key, tool, status FROM coordination.effect
-            WHERE run_id = {runId} AND NOT compensating AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')
-            ORDER BY created_at, effect_key LIMIT {Limit}
+            SELECT * FROM (
+              SELECT effect_key, tool, status, scope, created_at, row_number() OVER (ORDER BY class = 'idempotent', created_at DESC) AS place
+              FROM coordination.effect
+              WHERE run_id = {runId} AND NOT compensating AND class <> 'pure' AND status NOT IN ('failed', 'retryable', 'notdone')) AS standing
+            WHERE place <= {Limit} ORDER BY place < {Limit}, created_at, effect_key
             """,
-            row => (row.Text("effect_key"), row.Text("tool"), row.Text("status") == "succeeded"),
+            row =>
+                (
+                    row.Text("effect_key"),
+                    new TurnAct(row.Text("tool"), null, row.Text("status") == "succeeded" ? TurnAct.Done : TurnAct.Unknown)
+                    {
+                        Scope = row.Text("scope"),
+                    }
+                ),
             cancellationToken
         );
 
@@ -67,7 +105,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
     private ValueTask<IReadOnlyList<Entry>> RecordsAsync(List<string> keys) =>
         work.QueryAsync(
             $"""
-            SELECT kind, tool, effect_key, args, result FROM coordination.effect_journal
+            SELECT kind, tool, effect_key, args_hash, args, result FROM coordination.effect_journal
             WHERE run_id = {runId} AND NOT compensating
               AND (effect_key {keys:in} OR (result IS NOT NULL AND kind IN ({JournalKind.Intent}, {JournalKind.Decision})))
             ORDER BY seq
@@ -76,6 +114,7 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                 row.Text("kind"),
                 row.TextOrNull("tool"),
                 row.TextOrNull("effect_key"),
+                row.TextOrNull("args_hash"),
                 UntrustedJson.Parse(row.BytesOrNull("args")),
                 UntrustedJson.Parse(row.BytesOrNull("result"))
             ),
@@ -117,8 +156,8 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
                 standingActs,
                 outputs = BodyReference.IsIn(outputs) ? null : outputs,
             };
-            var isDone = status == RunInfo.Completed || standingActs.Any(act => act.Contains(" (done", StringComparison.Ordinal));
-            acts.Add(new(name, input, isDone, JsonSerializer.SerializeToElement(result)));
+            var outcome = status == RunInfo.Completed ? TurnAct.Done : $"{status} after it had acted";
+            acts.Add(new(name, input, outcome) { Result = JsonSerializer.SerializeToElement(result) });
         }
 
         return acts;
@@ -133,5 +172,5 @@ internal sealed class TurnActs(IUnitOfWork work, Guid runId, CancellationToken c
             )
         )[0];
 
-    private sealed record Entry(string Kind, string? Tool, string? Key, JsonElement? Args, JsonElement? Result);
+    private sealed record Entry(string Kind, string? Tool, string? Key, string? Hash, JsonElement? Args, JsonElement? Result);
 }

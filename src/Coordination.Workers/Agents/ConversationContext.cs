@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Microsoft.Extensions.AI;
@@ -32,6 +33,7 @@ public sealed class ConversationContext
                 ? new RecordValue { Version = 0 }
                 : new RecordValue { Version = Math.Max(1, Turn - 1), Value = RecordTable.Parse(stored) }
         );
+        session.UnansweredCalls = new();
         session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);
         session.Scheduler.WatchMessages = fromStart =>
             history.IsValueCreated && !fromStart
@@ -78,8 +80,9 @@ public sealed class ConversationContext
     }
 
     /// <summary>Returns what the turn has changed; null if nothing.</summary>
+    /// <param name="input">Stands in for the user's message if the history needs one and the agent has added none.</param>
     /// <exception cref="PermanentFailure">The changes cannot be stored.</exception>
-    internal TurnChanges? Changes()
+    internal TurnChanges? Changes(JsonElement? input = null)
     {
         if (history is { IsValueCreated: true, Value.Refusal: { } refusal })
         {
@@ -87,6 +90,12 @@ public sealed class ConversationContext
         }
 
         edits.CatchUp();
+        if (history.IsValueCreated && session.ActsMissingFrom(history.Value.Added()) is [_, ..] acts)
+        {
+            var part = ActMessages.Write(session.RunId, Prompt ?? ActMessages.MessageOf(input), acts, "has acted");
+            history.Value.AddActs([.. StoredMessages.Read(part, session.Conversations)]);
+        }
+
         var (added, replaces) = history.IsValueCreated ? Write(history.Value) : default;
         var changes = new TurnChanges(added, replaces, state.Changes!.TryGetValue(StateName, out var value) ? value.GetRawText() : null);
         return changes is { Added: null, State: null } ? null
@@ -100,6 +109,8 @@ public sealed class ConversationContext
         {
             List<HistoryFault> faults = [];
             var (changed, replaces) = messages.Changes(faults);
+            // A reducer leaves a leading call, and its repair loses nothing.
+            faults.RemoveAll(fault => fault.Description == HistoryFault.LeadingCall);
             if (faults.Count > 0)
             {
                 // Refusing what an earlier turn has left would fail every later one.

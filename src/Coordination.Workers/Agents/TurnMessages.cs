@@ -41,14 +41,30 @@ internal sealed class TurnMessages : Collection<ChatMessage>
         return () => Differs(before);
     }
 
-    /// <summary>Returns the text of the user's messages that the turn has appended; null if there is none.</summary>
-    public string? AddedUserText()
+    /// <summary>Returns the messages that the turn has appended. If it has replaced every message, those from the user's last one count.</summary>
+    public ChatMessage[] Added()
     {
         var all = Copy();
-        var added = all[(Array.FindLastIndex(all, stored.Contains) + 1)..].Where(message => message.Role == ChatRole.User);
-        // If the agent has replaced every message, only the last one can be new.
-        var texts = (stored.Count > 0 && !all.Any(stored.Contains) ? added.TakeLast(1) : added).Select(message => message.Text);
-        return string.Join('\n', texts) is var text && !string.IsNullOrWhiteSpace(text) ? text : null;
+        var lastStored = Array.FindLastIndex(all, stored.Contains);
+        return all[(lastStored < 0 && stored.Count > 0 ? Math.Max(0, Array.FindLastIndex(all, IsUserText)) : lastStored + 1)..];
+    }
+
+    /// <summary>Returns the text of the user's messages that the turn has appended; null if there is none.</summary>
+    public string? AddedUserText() =>
+        string.Join('\n', Added().Where(IsUserText).Select(message => message.Text)) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Inserts <see cref="ActMessages"/> after the user's message. Their first and their last are needed only if the turn has no message or no answer.</summary>
+    public void AddActs(ChatMessage[] acts)
+    {
+        var question = Added().LastOrDefault(IsUserText);
+        lock (scheduler.Gate)
+        {
+            var position = question is null ? Items.Count : Items.IndexOf(question) + 1;
+            foreach (var message in acts[(question is null ? 0 : 1)..^(position < Items.Count ? 1 : 0)])
+            {
+                Items.Insert(position++, message);
+            }
+        }
     }
 
     protected override void InsertItem(int index, ChatMessage item)
@@ -74,6 +90,8 @@ internal sealed class TurnMessages : Collection<ChatMessage>
     }
 
     private bool Differs(MessageMark[] before) => Copy() is var now && (now.Length != before.Length || !StartsWith(now, before));
+
+    private static bool IsUserText(ChatMessage message) => message.Role == ChatRole.User && !string.IsNullOrWhiteSpace(message.Text);
 
     private ChatMessage[] Copy()
     {

@@ -90,8 +90,19 @@ internal sealed partial class EffectSession : IStepCommands
 
     Guid IStepCommands.NewId() => Values.NewId();
 
-    Task<T> IStepCommands.OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken) =>
-        OnceAsync(new Request(RequestKind.Command, name, ArgumentHash.Of(arguments)), send, cancellationToken);
+    Task<T> IStepCommands.OnceAsync<T>(string name, object arguments, Func<Guid, Task<T>> send, CancellationToken cancellationToken)
+    {
+        var request = new Request(RequestKind.Command, name, ArgumentHash.Of(arguments));
+        return OnceAsync(
+            request,
+            id =>
+            {
+                NoteTurnCommand(request, arguments);
+                return send(id);
+            },
+            cancellationToken
+        );
+    }
 
     public Task SleepAsync(TimeSpan duration, bool isTimeLimit, CancellationToken cancellationToken) =>
         ScheduleAsync(

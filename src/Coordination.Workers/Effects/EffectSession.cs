@@ -55,6 +55,8 @@ internal sealed partial class EffectSession
 
     public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
 
+    public Guid RunId => settings.Command.RunId;
+
     public bool IsVote => settings.Command is VoteCommand;
 
     public TakenValues Values { get; }
@@ -72,7 +74,8 @@ internal sealed partial class EffectSession
     public bool HasDoubt => ledger.HasDoubt;
 
     /// <summary>The effects and messages of earlier attempts that this attempt has left out.</summary>
-    public IReadOnlyList<string> Forgotten => [.. replay.Forgotten.Concat(ForgottenMessages).Take(ReplayGuard.MaxListed)];
+    public IReadOnlyList<string> Forgotten =>
+        [.. replay.Forgotten.Select(effect => $"{effect.Tool} ({effect.Key})").Concat(ForgottenMessages).Take(ReplayGuard.MaxListed)];
 
     /// <inheritdoc cref="EffectLedger.Resumed"/>
     public IReadOnlyList<JournalRecord> Resumed => ledger.Resumed;

@@ -34,15 +34,11 @@ internal sealed class ReplayGuard(
     private (int Attempt, long Epoch) newestAnswer;
 
     /// <summary>Effects that the step made earlier and that this attempt has not requested, because the agent took another path.</summary>
-    public IReadOnlyList<string> Forgotten =>
-        [
-            .. Unrequested(
-                    journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: false),
-                    effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted
-                )
-                .Take(MaxListed)
-                .Select(effect => $"{effect.Tool} ({effect.Key})"),
-        ];
+    public IReadOnlyList<EffectState> Forgotten =>
+        Unrequested(
+            journal.Legacy is not null ? null : journal.Scheduler.ExcusedKeys(afterRetry: false),
+            effect => effect.Status is EffectStatus.Succeeded or EffectStatus.Accepted
+        );
 
     public void Requested(string key)
     {

@@ -33,6 +33,12 @@ internal static class AgentInvocation
                 effects?.Legacy?.Fallbacks.Revoke(error);
             }
 
+            // The agent may have worded the user's message only after an act, for example one that redacts it.
+            if (effects?.Scheduler.History.LastAct is not null)
+            {
+                effects.NoteTurnMessage();
+            }
+
             await EndAsync(context, effects);
             throw;
         }
@@ -43,7 +49,7 @@ internal static class AgentInvocation
         {
             if (context.IsInConversation)
             {
-                reply = reply with { Turn = context.Conversation.Changes() };
+                reply = reply with { Turn = context.Conversation.Changes((command as ExecuteCommand)?.Input) };
                 // Stores the warning about a repaired history.
                 await context.Session.FlushAsync();
             }

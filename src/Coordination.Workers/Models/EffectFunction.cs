@@ -130,6 +130,11 @@ internal sealed class EffectFunction(AIFunction inner, EffectTool tool, Decision
                     session.RepeatedCalls.Seen(pending.Request, first, call);
                 }
 
+                if (call is not null && first.IsKept && pending.Request.Scope is null)
+                {
+                    session.UnansweredCalls?.Add(call.CallContent.CallId, pending.Request.Key!);
+                }
+
                 var result = await PerformAsync(session.AsRequested(first, pending.Request), arguments);
                 // The earlier request may have failed or been left out, and then this one has made the call.
                 pending.Value = pending.Recorded is null

@@ -271,6 +271,7 @@ internal sealed class ModelTries(
     /// <summary>The recorded intent says which model has answered and why, so a replay reports the same.</summary>
     private void Answered(ChatResponse response, byte[]? arguments, List<ModelRoute> usable, bool isFresh)
     {
+        session.UnansweredCalls?.Note(prompt, options, response);
         if (routes.Count == 1)
         {
             return;

@@ -226,6 +226,16 @@ public abstract class A_conversation(ScribeApplication app)
     }
 
     [Fact]
+    public async Task Tells_the_sender_of_a_lost_submission_that_it_was_deleted()
+    {
+        var lost = await StoreWithoutSubmissionAsync();
+
+        await Chat.DeleteAsync(Token);
+
+        (await Should.ThrowAsync<RunFailure>(() => ReplyAsync(new(lost)))).Message.ShouldContain("deleted");
+    }
+
+    [Fact]
     public async Task Adopts_a_turn_whose_run_an_older_host_has_completed()
     {
         var first = await SendAsync("a");

@@ -104,6 +104,19 @@ public abstract class A_repeated_request(ScribeApplication app)
     }
 
     [Fact]
+    public async Task Is_refused_after_the_erasure_of_another_turn_of_its_deleted_conversation()
+    {
+        await PayAsync("m1", 900);
+        var second = await PayAsync("m2", 900);
+        await PayAsync("m3", 900);
+        await Chat.DeleteAsync(Token);
+
+        (await app.Resolve<ErasureClient>().EraseRunAsync(second, null, Token)).Runs.ShouldBe(3);
+
+        await Should.ThrowAsync<ConversationException>(() => PayAsync("m3", 900));
+    }
+
+    [Fact]
     public async Task Is_refused_after_its_erasure_was_applied_to_a_database_that_never_had_it()
     {
         var options = new SubmitOptions { IdempotencyKey = customer, Labels = [new("customer", customer)] };

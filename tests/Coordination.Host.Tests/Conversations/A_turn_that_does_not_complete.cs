@@ -19,7 +19,7 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
         (await HistoryAsync()).ShouldBe([
             "user: Please refund 900.",
             "call: refund cents=900",
-            "result: receipt",
+            "result: The call was made.",
             """assistant: [This turn failed before its reply. These calls were not reversed: refund {"cents":900} (done).]""",
         ]);
         var failure = await Should.ThrowAsync<RunFailure>(() => Runs.WaitAsync(failed, Patience, Token));
@@ -49,9 +49,8 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
 
         var history = await HistoryAsync();
 
-        history
-            .Where(line => line.StartsWith("call:", StringComparison.Ordinal))
-            .ShouldBe(["call: submission_of__cashier", $"call: cashier customer={customer} words=pay cents=900"]);
+        history[1].ShouldMatch($"call: submission_of_cashier .*{customer}.*900");
+        history[3].ShouldBe($"call: cashier customer={customer} words=pay cents=900");
         history[^2].ShouldContain("cashier: refund@1 (done)");
         await Eventually.Until(
             async () => (await Runs.GetAsync(turn, Token))!.StandingActs.Count == 2,
@@ -62,6 +61,17 @@ public abstract class A_turn_that_does_not_complete(ScribeApplication app)
         (await Runs.GetAsync(turn, Token))!
             .StandingActs.Select(act => act[..^37].Trim())
             .ShouldBe(["cashier: refund@1 (done, in child run", "detached run"]);
+    }
+
+    [Fact]
+    public async Task Leaves_the_message_that_it_has_worded_after_its_act_and_what_identifies_long_arguments()
+    {
+        await SendAsync("comment note fail");
+
+        var history = await HistoryAsync();
+
+        history[0].ShouldBe("user: Please refund 900.");
+        history[1].ShouldEndWith("… order=17");
     }
 
     [Fact]

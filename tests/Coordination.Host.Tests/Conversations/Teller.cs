@@ -33,6 +33,10 @@ internal sealed class Teller(Teller.Bank bank, RunClient runs) : IAgent<Teller.R
                         (_, _) => Task.FromException(new IOException("No answer."))
                     );
                     break;
+                case "comment":
+                    var comment = new { comment = new string('x', 3_000), order = 17 };
+                    await context.Effect("comment", EffectClass.Keyed, comment, (_, _) => Task.CompletedTask);
+                    break;
                 case "call":
                     await context.CallAsync("payment", Cashier, input with { Words = "pay" }, cancellationToken);
                     break;

@@ -12,7 +12,6 @@ public sealed class A_history_that_a_provider_would_refuse
     private static readonly (string Left, string Stored)[] Faults =
     [
         ("r1 t u t", "u c1 r1 t u t"),
-        ("c1 r1 t", "u c1 r1 t"),
         ("u c1 t u t", "u c1+t r1 u t"),
         ("u c1+c2 r2 t", "u c1+c2 r1+r2 t"),
         ("u c1 r1 r1 t", "u c1 r1 t"),
@@ -49,6 +48,7 @@ public sealed class A_history_that_a_provider_would_refuse
         Write(Leaving(left, isStrict: true).NextTurn().Conversation.History).ShouldBe(left);
 
     [Theory]
+    [InlineData("t", "c1 r1 t", "u t c1 r1 t")]
     [InlineData("u c1", "r1 t", "u c1 r1 t")]
     [InlineData("u c1+c2 r1", "r2 t", "u c1+c2 r1 r2 t")]
     [InlineData("u c1 t", "r1 t", "u c1+t r1 t")]

@@ -54,10 +54,10 @@ internal sealed class RunReservations : Migration
                     RETURN QUERY SELECT e.run_id, e.step_id::text, e.tool, e.status::text FROM coordination.effect e
                     WHERE e.run_id = ANY (tree) AND NOT e.compensating AND e.class <> 'pure' AND e.status NOT IN ('failed', 'retryable', 'notdone')
                         AND NOT EXISTS (SELECT FROM coordination.run_history h WHERE h.run_id = e.run_id AND h.step_id = e.step_id AND h.type = 'step-compensated')
-                    ORDER BY e.created_at, e.effect_key LIMIT 100;
+                    ORDER BY e.created_at, e.effect_key LIMIT 101;
                 END IF;
                 RETURN QUERY SELECT c.run_id, NULL::text, NULL::text, NULL::text FROM coordination.run_chain c
-                WHERE c.origin_run_id = ANY (tree) AND c.kind = 'detached' ORDER BY c.at LIMIT 100;
+                WHERE c.origin_run_id = ANY (tree) AND c.kind = 'detached' ORDER BY c.at LIMIT 101;
             END $$;
             """
         );

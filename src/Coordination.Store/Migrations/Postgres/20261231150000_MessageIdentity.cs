@@ -14,7 +14,8 @@ internal sealed class MessageIdentity : Migration
             ALTER TABLE coordination.conversation_turn ADD COLUMN submission text, ADD COLUMN resend_at timestamptz;
 
             CREATE TABLE coordination.conversation_tombstone (
-                run_id uuid NOT NULL PRIMARY KEY, message uuid NOT NULL, input_hash text NOT NULL, ended_at timestamptz NOT NULL);
+                run_id uuid NOT NULL PRIMARY KEY, first_run_id uuid NOT NULL, message uuid NOT NULL, input_hash text NOT NULL, ended_at timestamptz NOT NULL);
+            CREATE INDEX ix_conversation_tombstone_first_run_id ON coordination.conversation_tombstone (first_run_id);
             CREATE INDEX ix_conversation_tombstone_message ON coordination.conversation_tombstone (message);
             CREATE INDEX ix_conversation_tombstone_ended_at ON coordination.conversation_tombstone (ended_at);
 
@@ -26,11 +27,20 @@ internal sealed class MessageIdentity : Migration
             CREATE FUNCTION coordination.conversation_leave_tombstones() RETURNS trigger
             LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             BEGIN
-                INSERT INTO coordination.conversation_tombstone (run_id, message, input_hash, ended_at)
-                SELECT t.run_id, left(coordination.conversation_digest('message', OLD.tenant, OLD.team, OLD.agent_type, OLD.key, t.message_id), 32)::uuid,
+                INSERT INTO coordination.conversation_tombstone (run_id, first_run_id, message, input_hash, ended_at)
+                SELECT t.run_id, first_value(t.run_id) OVER (ORDER BY t.number),
+                    left(coordination.conversation_digest('message', OLD.tenant, OLD.team, OLD.agent_type, OLD.key, t.message_id), 32)::uuid,
                     coordination.conversation_digest(t.input), COALESCE(t.ended_at, clock_timestamp())
                 FROM coordination.conversation_turn t WHERE t.conversation_id = OLD.id
                 ON CONFLICT DO NOTHING;
+                -- A submission that is lost would never be rejected, and its caller would wait in vain.
+                IF to_regclass('coordination.run_rejection') IS NOT NULL THEN
+                    INSERT INTO coordination.run_rejection (message_id, run_id, tenant, at, reason, problems, watched_by)
+                    SELECT gen_random_uuid(), t.run_id, OLD.tenant, clock_timestamp(), 'ADMISSION_DENIED',
+                        '[{"code":"ADMISSION_DENIED","path":"runId","message":"The conversation was deleted before the turn had started."}]',
+                        chr(10) || NULLIF(OLD.team, '') || chr(10)
+                    FROM coordination.conversation_turn t WHERE t.conversation_id = OLD.id AND t.status = 'open' AND NOT t.admitted;
+                END IF;
                 RETURN NULL;
             END $$;
             REVOKE EXECUTE ON FUNCTION coordination.conversation_leave_tombstones() FROM PUBLIC;
@@ -121,6 +131,15 @@ internal sealed class MessageIdentity : Migration
                 FROM coordination.conversation_append(of_tenant, of_type, of_key, of_message, new_input, ARRAY[coordination.conversation_digest(new_input)],
                     new_labels, NULL, left(coordination.conversation_digest('turn ' || nonce), 32)::uuid) AS a;
             END $$;
+
+            -- An id that was erased after a restored backup has no known tenant.
+            CREATE OR REPLACE FUNCTION coordination.erasure_time(of_id uuid) RETURNS timestamp with time zone
+            LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off AS $$
+            BEGIN
+                PERFORM coordination.require_right('SELECT', 'erasure', 'own_run', 'step_claim', 'feed_event', 'dead_letter');
+                RETURN (SELECT e.erased_at FROM coordination.erasure e WHERE e.id = of_id AND (left(CAST(SESSION_USER AS text), 5) <> 'team-'
+                    OR e.tenant = 'unknown' OR e.tenant = (SELECT t.tenant FROM coordination.team t WHERE t.name = substr(SESSION_USER, 6) COLLATE "default")));
+            END $$;
             """
         );
 
@@ -174,6 +193,13 @@ internal sealed class MessageIdentity : Migration
                     outcome := 'stored';
                     of_run := new_run;
                 END IF;
+            END $$;
+            CREATE OR REPLACE FUNCTION coordination.erasure_time(of_id uuid) RETURNS timestamp with time zone
+            LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off AS $$
+            BEGIN
+                PERFORM coordination.require_right('SELECT', 'erasure', 'own_run', 'step_claim', 'feed_event', 'dead_letter');
+                RETURN (SELECT e.erased_at FROM coordination.erasure e WHERE e.id = of_id AND (left(CAST(SESSION_USER AS text), 5) <> 'team-'
+                    OR e.tenant = (SELECT t.tenant FROM coordination.team t WHERE t.name = substr(SESSION_USER, 6) COLLATE "default")));
             END $$;
             DROP TRIGGER conversation_tombstones ON coordination.conversation;
             DROP FUNCTION coordination.conversation_submit, coordination.conversation_append, coordination.conversation_leave_tombstones, coordination.conversation_digest;

@@ -1,0 +1,128 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Coordination.Client;
+
+/// <summary>An act of a turn: an effect, a child run, a submission, a ballot or a message.</summary>
+/// <param name="Name">The tool with or without its version, the plan, or the kind of command.</param>
+/// <param name="Arguments">Null if they are not known.</param>
+/// <param name="Outcome"><see cref="Done"/>, <see cref="Unknown"/>, or the status of a child run that has not completed.</param>
+internal sealed record TurnAct(string Name, JsonElement? Arguments, string Outcome)
+{
+    public const string Done = "done";
+    public const string Unknown = "outcome unknown";
+
+    /// <summary>Null if there is none, or if it was not meant for a model.</summary>
+    public JsonElement? Result { get; init; }
+
+    /// <summary>The values that identify an effect. They are shown even if its arguments are too long.</summary>
+    public string? Scope { get; init; }
+}
+
+/// <summary>
+/// Words the acts of a turn that its history would otherwise lack: the user's message, each act as a tool call with its result, and a closing note. The JSON
+/// is that of Microsoft.Extensions.AI. Results may be anybody's text, so they appear only in the tool's role. Pure.
+/// </summary>
+internal static class ActMessages
+{
+    public const int MaxActs = 200;
+    public const int MaxValueLength = 2_000;
+    private const int MaxLengthInNote = 300;
+
+    /// <summary>Returns a part of the history as JSON.</summary>
+    /// <param name="runId">The turn's run.</param>
+    /// <param name="message">The user's message.</param>
+    /// <param name="acts">More than <see cref="MaxActs"/> only show that there are more; the first ones are then left out.</param>
+    /// <param name="ending">Completes "This turn", for example with "failed before its reply".</param>
+    public static string Write(Guid runId, string message, IReadOnlyList<TurnAct> acts, string ending)
+    {
+        var messages = new JsonArray(Message("user", TextContent(Bounded(message))));
+        var listed = acts.TakeLast(MaxActs).ToList();
+        foreach (var (index, act) in listed.Index())
+        {
+            // The strictest providers take nine letters or digits.
+            var id = InputIdentity.HashOf($"{runId} {index}")[..9];
+            var call = new JsonObject
+            {
+                ["$type"] = "functionCall",
+                ["callId"] = id,
+                ["name"] = FunctionName(act.Name),
+                ["arguments"] = ArgumentsOf(act),
+            };
+            var result = new JsonObject
+            {
+                ["$type"] = "functionResult",
+                ["callId"] = id,
+                ["result"] =
+                    act.Outcome == TurnAct.Unknown
+                        ? "The outcome of this call is unknown. It may have taken effect."
+                        : ValueOf(act.Result) ?? "The call was made.",
+            };
+            messages.Add(Message("assistant", call));
+            messages.Add(Message("tool", result));
+        }
+
+        var more = acts.Count > MaxActs ? "; and more calls" : "";
+        var note = $"[This turn {ending}. These calls were not reversed: {string.Join("; ", listed.Select(Line))}{more}.]";
+        messages.Add(Message("assistant", TextContent(note)));
+        return JsonExcerpt.Write(messages);
+    }
+
+    /// <summary>Stands in for the message of an agent that has not added it to the history: the input's only text, or else its JSON.</summary>
+    public static string MessageOf(JsonElement? input) =>
+        input switch
+        {
+            { ValueKind: JsonValueKind.String } text => text.GetString()!,
+            { ValueKind: JsonValueKind.Object } members
+                when members.EnumerateObject().Where(member => member.Value.ValueKind != JsonValueKind.Null).ToList() is [var only]
+                    && only.Value.AsString() is { } text => text,
+            { ValueKind: not JsonValueKind.Undefined } other => other.GetRawText(),
+            _ => "",
+        };
+
+    private static string Line(TurnAct act)
+    {
+        var arguments = JsonExcerpt.Write(ArgumentsOf(act));
+        var shown = arguments.Length > MaxLengthInNote && act.Scope is { Length: > 0 } scope ? scope : arguments;
+        return $"{FunctionName(act.Name)} {Text.Bounded(shown, MaxLengthInNote)} ({act.Outcome})";
+    }
+
+    private static JsonObject ArgumentsOf(TurnAct act) =>
+        ValueOf(act.Arguments) switch
+        {
+            JsonObject members => members,
+            _ when act.Scope is { Length: > 0 } scope => new() { ["scope"] = Text.Bounded(scope, MaxValueLength) },
+            null => [],
+            var other => new() { ["arguments"] = other },
+        };
+
+    /// <summary>Returns null for a value that is stored elsewhere.</summary>
+    private static JsonNode? ValueOf(JsonElement? json) =>
+        json is { ValueKind: not JsonValueKind.Undefined } value && !BodyReference.IsIn(value)
+            ? JsonExcerpt.Of(value, MaxValueLength)
+            : null;
+
+    /// <summary>Providers take up to 64 ASCII letters, digits, hyphens and underscores, and some require a letter first.</summary>
+    private static string FunctionName(string name)
+    {
+        var plain = string.Concat(
+            name.Split('@')[0].Where(c => c != '\'').Take(60).Select(c => char.IsAsciiLetterOrDigit(c) || c == '-' ? c : '_')
+        );
+        return plain is [var first, ..] && char.IsAsciiLetter(first) ? plain : $"act_{plain}";
+    }
+
+    private static string Bounded(string message) =>
+        string.IsNullOrWhiteSpace(message) ? "[A message without text.]"
+        : message.Length > ConversationRules.MaxUnfinishedText ? Text.Bounded(message, ConversationRules.MaxUnfinishedText)
+        : message;
+
+    private static JsonObject TextContent(string text) => new() { ["$type"] = "text", ["text"] = text };
+
+    private static JsonObject Message(string role, JsonObject content) =>
+        new()
+        {
+            ["role"] = role,
+            ["contents"] = new JsonArray(content),
+            ["additionalProperties"] = new JsonObject { [ConversationRules.UnfinishedMark] = true },
+        };
+}
