@@ -21,9 +21,11 @@ internal static class ErasureRefusals
         Sql upgrade = $"UNION ALL SELECT 0, 'upgrade', {tree.RootId}, '' FROM coordination.pending_upgrade";
         Sql ballots =
             $"UNION ALL SELECT 4, 'ballot', ballot_id, '' FROM coordination.ballot WHERE ballot_id {these} AND status <> 'Decided'";
+        // Once retention has deleted its run, nobody can resolve an effect in doubt.
         Sql workers = $"""
             UNION ALL SELECT CASE status WHEN 'indoubt' THEN 1 ELSE 6 END, 'effect', run_id, effect_key FROM coordination.effect
               WHERE run_id {these} AND class <> 'pure' AND status IN ('open', 'unknown', 'accepted', 'indoubt')
+                AND EXISTS (SELECT 1 FROM coordination.run r WHERE r.run_id = effect.run_id)
             UNION ALL SELECT 5, 'claim', run_id, step_id FROM ({ErasedClaims.Running(tree.Ids)}) AS running
             """;
         var found = await work.QueryAsync(

@@ -168,7 +168,8 @@ internal sealed partial class RunTurn(RunState state, RunContext context)
             case RunTimerKind.Retry:
                 Compensate(due.StepId!);
                 break;
-            case RunTimerKind.Question when context.Now >= run.DeadlineAt:
+            // The host's estimate of the database's clock may lag behind the timer.
+            case RunTimerKind.Question when at >= run.DeadlineAt || context.Now >= run.DeadlineAt:
                 DeadlinePassed();
                 break;
             case RunTimerKind.Question when At(due.StepId!).Status == StepStatus.BallotWait:

@@ -55,6 +55,21 @@ public sealed class Any_history(ITestOutputHelper output)
         trial.View.Runs.Values.ShouldHaveSingleItem().Status.ShouldBe(RunInfo.Rejected);
     }
 
+    [Fact]
+    public async Task That_leaves_an_effect_in_doubt_beyond_the_retention_of_its_run_can_be_erased()
+    {
+        Operation[] operations =
+        [
+            new Send(new Request(1, Channel.Handwritten, Id: 1, Order: 1, Fate.IsInDoubt)),
+            new Pass(TimeSpan.FromDays(32)),
+            new Erase(),
+        ];
+
+        var trial = (await RunAsync(new History(Seed: 0, TimeSpan.FromDays(10), operations)))[0];
+
+        Assert.True(trial.Violation is null, $"{trial}");
+    }
+
     private static async Task<List<Trial>> RunAsync(params History[] histories)
     {
         List<Trial> trials = [];
