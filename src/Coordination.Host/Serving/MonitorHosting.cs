@@ -137,13 +137,12 @@ internal static class MonitorHosting
     }
 
     public static IEnumerable<MonitorRole> Roles(ClaimsPrincipal user, OidcSettings oidc) =>
-        user.FindAll(oidc.RoleClaim)
-            .Select(claim =>
-                MonitorRoles.Parse(
-                    oidc.Roles.TryGetValue(claim.Value, out var role) ? role
-                    : claim.Value.StartsWith("coordination-", StringComparison.Ordinal) ? claim.Value[13..]
-                    : claim.Value
-                )
-            )
-            .OfType<MonitorRole>();
+        user.FindAll(oidc.RoleClaim).Select(claim => RoleOf(claim, oidc)).OfType<MonitorRole>();
+
+    public static MonitorRole? RoleOf(Claim claim, OidcSettings oidc) =>
+        MonitorRoles.Parse(
+            oidc.Roles.TryGetValue(claim.Value, out var role) ? role
+            : claim.Value.StartsWith("coordination-", StringComparison.Ordinal) ? claim.Value[13..]
+            : claim.Value
+        );
 }

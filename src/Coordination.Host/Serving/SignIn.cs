@@ -41,6 +41,7 @@ internal static partial class SignIn
         options.RemoteSignOutPath = default;
         options.Events.OnRedirectToIdentityProvider = Challenge;
         options.Events.OnTokenValidated = KeepForSignOut;
+        options.Events.OnTicketReceived = context => ReduceAsync(context, oidc);
         options.Events.OnRemoteFailure = context => RefuseAsync(context, home);
         options.Events.OnRedirectToIdentityProviderForSignOut = context => SignOutAsync(context, oidc.ClientId);
     }
@@ -64,10 +65,22 @@ internal static partial class SignIn
         return Task.CompletedTask;
     }
 
+    private static async Task ReduceAsync(TicketReceivedContext context, OidcSettings oidc)
+    {
+        if (await SessionTicket.ReduceAsync(context, oidc))
+            return;
+        const string Reason = "the claim of your tenants has more values than fit into a session. Ask for fewer, or for '*'";
+        Refused(LogOf(context.HttpContext), Reason);
+        context.HandleResponse();
+        await SayAsync(context.Response, StatusCodes.Status401Unauthorized, $"You could not be signed in: {Reason}.\n");
+    }
+
+    private static ILogger LogOf(HttpContext context) =>
+        context.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Host");
+
     private static Task RefuseAsync(RemoteFailureContext context, string home)
     {
-        var log = context.HttpContext.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.Host");
-        Refused(log, context.Failure?.GetBaseException().Message ?? "no reason was given");
+        Refused(LogOf(context.HttpContext), context.Failure?.GetBaseException().Message ?? "no reason was given");
         context.HandleResponse();
         return SayAsync(
             context.Response,

@@ -14,6 +14,7 @@ public sealed class When_people_sign_in : IAsyncLifetime
     private readonly CancellationTokenSource stop = new();
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("coordination-sign-in-");
     private string url = "";
+    private string database = "";
     private Provider provider = null!;
     private Visitor visitor = null!;
     private Task<Typed> monitor = Task.FromResult(new Typed(0, "", ""));
@@ -23,7 +24,8 @@ public sealed class When_people_sign_in : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         provider = await Provider.StartAsync();
-        var database = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
+        provider.Claims["tenants"] = "*";
+        database = await (await TestServers.Postgres(Cancel)).NewInstallationAsync(Cancel);
         (await Typed.RunAsync("migrate", "--database", database)).ExitCode.ShouldBe(ExitCode.Ok);
         url = $"http://127.0.0.1:{FreePort.Next()}";
         var secret = Path.Combine(folder.FullName, "secret");
@@ -34,6 +36,7 @@ public sealed class When_people_sign_in : IAsyncLifetime
             ["Coordination__Monitor__Oidc__ClientId"] = Provider.Client,
             ["Coordination__Monitor__Oidc__ClientSecretFile"] = secret,
             ["Coordination__Monitor__Oidc__Roles__team-support"] = "operator",
+            ["Coordination__Monitor__Oidc__TenantClaim"] = "tenants",
             ["Coordination__Monitor__Oidc__Scopes"] = "profile groups",
             ["Coordination__Monitor__BehindProxy"] = "true",
         };
@@ -72,6 +75,31 @@ public sealed class When_people_sign_in : IAsyncLifetime
         visitor.Way.Single(address => address.AbsolutePath == "/authorize").Query.ShouldContain("scope=openid%20profile%20groups");
         var me = await visitor.MeAsync();
         me.GetProperty("roles").EnumerateArray().Select(role => role.GetString()).ShouldBe(["viewer", "operator"]);
+    }
+
+    [Fact, Trait("req", "OPS-02")]
+    public async Task Two_hundred_groups_give_a_small_cookie_with_the_role_and_the_tenant_among_them()
+    {
+        await using var source = Npgsql.NpgsqlDataSource.Create(database);
+        await source.ReadAsync(
+            "INSERT INTO coordination.team (name, tenant, agents, voters, for_people, changed_at) VALUES ('shop', 'acme', '', '', FALSE, now()) RETURNING name"
+        );
+        string[] groups = [.. Enumerable.Range(0, 198).Select(_ => $"{Guid.NewGuid()}"), "team-support", "acme"];
+        (provider.Claims["roles"], provider.Claims["tenants"]) = (groups, groups);
+        provider.UserInformation = provider.Claims;
+
+        using var page = await visitor.OpenAsync("/coordination/runs");
+
+        page.StatusCode.ShouldBe(HttpStatusCode.OK);
+        visitor
+            .Given.Where(cookie => cookie.StartsWith("coordination", StringComparison.Ordinal))
+            .Sum(cookie => cookie.Length)
+            .ShouldBeLessThan(4_000);
+        var me = await visitor.MeAsync();
+        (me.GetProperty("user").GetString(), $"{me.GetProperty("roles")}").ShouldBe(("ann", """["viewer","operator"]"""));
+        $"{me.GetProperty("tenants")}".ShouldBe("""["acme"]""");
+        using var signedOut = await visitor.OpenAsync("/coordination/sign-out");
+        provider.Ended!["client_id"].ToString().ShouldBe(Provider.Client);
     }
 
     [Fact, Trait("req", "OPS-02")]
