@@ -228,6 +228,20 @@ tests:
               summary: 'The broker is unreachable, or a destination rejects messages.'
               description: 'The monitor''s page Queues shows the destination and its last error. Restore the broker or that queue; delivery then resumes.'
       - { eval_time: 22m, alertname: CoordinationDeliveriesFail, exp_alerts: [] }
+  - name: A transaction stays open for a while
+    interval: 1m
+    input_series:
+      - { series: 'coordination_vacuum_blocked{blocker="process 7"}', values: '1000+1000x14 stale' }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: CoordinationVacuumIsBlocked, exp_alerts: [] }
+      - eval_time: 13m
+        alertname: CoordinationVacuumIsBlocked
+        exp_alerts: &VacuumIsBlocked
+          - exp_labels: { severity: warning, blocker: process 7 }
+            exp_annotations:
+              summary: 'PostgreSQL keeps all dead rows for process 7.'
+              description: 'Tables grow and queries slow down. End that transaction, for example with `pg_terminate_backend`, or drop the slot.'
+      - { eval_time: 17m, alertname: CoordinationVacuumIsBlocked, exp_alerts: [] }
   - name: Renewals fail for a while
     interval: 1m
     input_series:

@@ -77,6 +77,14 @@ groups:
         annotations:
           summary: 'The broker is unreachable, or a destination rejects messages.'
           description: 'The monitor''s page Queues shows the destination and its last error. Restore the broker or that queue; delivery then resumes.'
+      - alert: CoordinationVacuumIsBlocked
+        expr: max by (blocker) (coordination_vacuum_blocked) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'PostgreSQL keeps all dead rows for {{ $labels.blocker }}.'
+          description: 'Tables grow and queries slow down. End that transaction, for example with `pg_terminate_backend`, or drop the slot.'
       - alert: CoordinationDeadLetters
         expr: max(coordination_deadletters_open) > 0 or (max(ALERTS{alertname="CoordinationDeadLetters", alertstate="firing"}) unless on () last_over_time(coordination_deadletters_open[90s]))
         for: 1m

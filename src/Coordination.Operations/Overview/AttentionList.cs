@@ -36,6 +36,8 @@ internal sealed record Situation
 
     /// <summary>Locks with a wait longer than <see cref="LockAttention.After"/>.</summary>
     public IReadOnlyList<LockView> Locks { get; init; } = [];
+
+    public VacuumBlocker? Blocker { get; init; }
 }
 
 /// <summary>An agent type that submissions name and nobody has announced.</summary>
@@ -85,6 +87,7 @@ internal static class AttentionList
                 .. now.Unknown.Where(one => !now.Agents.Any(type => type.AgentType == one.AgentType)).Select(Unknown),
                 .. now.Deaf.Take(MostOfOneKind).Select(Deaf),
                 .. Late(now),
+                .. VacuumAttention.Of(now.Blocker),
                 .. Failed(now),
             ],
             now.At

@@ -152,6 +152,9 @@ internal sealed class OverviewReads
             SpendAlerts = await spend.AlertsAsync(cancellationToken),
             Backends = await backends.ActiveAsync(cancellationToken),
             Locks = await locks.OverdueAsync(at - LockAttention.After, cancellationToken),
+            Blocker = reads.Dialect.IsSqlite
+                ? null
+                : (await reads.QueryAsync(VacuumBlocker.Query, VacuumBlocker.Read, cancellationToken)).SingleOrDefault(),
         };
         var attention = AttentionList.Of(now);
         return (now, attention, AttentionList.Counts(now, attention));

@@ -26,6 +26,7 @@ internal sealed class OutboxSweep(
     /// <summary>The longest time for which an unresponsive destination delays the rest of the sweep, including timers.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan FiguresInterval = TimeSpan.FromSeconds(5);
     private const int MostSlow = 8;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
@@ -61,16 +62,22 @@ internal sealed class OutboxSweep(
 
     private async Task SweepAsync(CancellationToken cancellationToken)
     {
-        var figuresAt = clock.GetTimestamp();
+        var (figuresAt, figuresEvery) = (clock.GetTimestamp(), FiguresInterval);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             await ReleaseLeftBehind(cancellationToken).ConfigureAwait(false);
-            if (clock.GetElapsedTime(figuresAt) > TimeSpan.FromSeconds(5))
+            if (clock.GetElapsedTime(figuresAt) > figuresEvery)
             {
                 figuresAt = clock.GetTimestamp();
                 await delivery
-                    .BestEffort(async () => metrics.Observe(await store.FiguresAsync(cancellationToken).ConfigureAwait(false)))
+                    .BestEffort(async () =>
+                    {
+                        var figures = await store.FiguresAsync(cancellationToken).ConfigureAwait(false);
+                        metrics.Observe(figures);
+                        // The statistics walk all dead rows.
+                        figuresEvery = figures.Blocker is { SlowsOutbox: true } ? 6 * FiguresInterval : FiguresInterval;
+                    })
                     .ConfigureAwait(false);
             }
 

@@ -44,6 +44,15 @@ public sealed class PersistenceMetrics : IDisposable
             "How long the oldest due row has been waiting"
         );
         meter.CreateObservableGauge("coordination.deadletters.open", () => figures.Dead, "{message}", "Open dead letters");
+        meter.CreateObservableGauge(
+            "coordination.vacuum.blocked",
+            () =>
+                figures.Blocker is { NeedsAttention: true } blocker
+                    ? new Measurement<long>(blocker.Age, new KeyValuePair<string, object?>("blocker", blocker.Name))
+                    : new(0),
+            "{transaction}",
+            "The age of a transaction that keeps PostgreSQL from removing dead rows"
+        );
     }
 
     /// <summary>Duplicates seen by this process.</summary>

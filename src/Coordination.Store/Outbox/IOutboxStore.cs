@@ -23,7 +23,7 @@ public interface IOutboxStore
         CancellationToken cancellationToken
     ) => Task.FromResult<IReadOnlyList<OutboxRow>>([]);
 
-    /// <summary>Time until the next row is due (zero or less: now); null when the table is empty.</summary>
+    /// <summary>Time until the next row is due (zero or less: now); null when the table is empty. It may be shorter while an old transaction blocks vacuum.</summary>
     Task<TimeSpan?> NextDueAsync(CancellationToken cancellationToken);
 
     /// <summary>Checks whether the group has a pending ordered row that is older than the given id.</summary>
@@ -64,4 +64,16 @@ public sealed record OutboxFigures(long Backlog, long Timers, TimeSpan OldestDue
 {
     /// <summary>Whether the database is read-only, as a standby or by an administrator's setting.</summary>
     public bool IsReadOnly { get; init; }
+
+    internal DateTimeOffset? FirstDueAt { get; init; }
+
+    internal VacuumBlocker? Blocker { get; init; }
+
+    /// <summary>Compares the public members.</summary>
+    public bool Equals(OutboxFigures? other) =>
+        other is not null
+        && (Backlog, Timers, OldestDue, Dead, IsReadOnly) == (other.Backlog, other.Timers, other.OldestDue, other.Dead, other.IsReadOnly);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Backlog, Timers, OldestDue, Dead, IsReadOnly);
 }

@@ -33,7 +33,11 @@ internal sealed class OutboxClaim
     private static string Taken(SqlDialect sql) =>
         $"RETURNING id, attempts, ordered, token, COALESCE(expires_at <= {Now}, false), {sql.OtherWriter}, {StoredMessage.Columns}";
 
-    public OutboxClaim(SqlDialect sql, string outbox, int limit)
+    /// <param name="sql">The database's dialect.</param>
+    /// <param name="outbox">The table.</param>
+    /// <param name="limit">The most rows that a claim returns.</param>
+    /// <param name="hasPosition">Whether the statements read only from the <see cref="OutboxPosition"/> in <c>@position</c> on.</param>
+    public OutboxClaim(SqlDialect sql, string outbox, int limit, bool hasPosition)
     {
         var seen = limit * Width;
         string Oldest(string of, string condition) =>
@@ -46,7 +50,9 @@ internal sealed class OutboxClaim
         var look = $"""
             WITH RECURSIVE clock AS MATERIALIZED (SELECT {sql.Now} AS t),
             seen AS MATERIALIZED (
-                SELECT id, due_at, group_id, ordered FROM {outbox} WHERE due_at <= {Now} ORDER BY due_at, id LIMIT {seen}),
+                SELECT id, due_at, group_id, ordered FROM {outbox} WHERE {From(
+                hasPosition
+            )}due_at <= {Now} ORDER BY due_at, id LIMIT {seen}),
             oldest AS MATERIALIZED (
                 SELECT g.group_id, g.turn, {Oldest("g", "p.id <= g.last")} AS id
                 FROM (SELECT group_id, min(due_at) AS turn, max(id) AS last FROM seen WHERE ordered GROUP BY group_id) g),
@@ -91,13 +97,15 @@ internal sealed class OutboxClaim
 
     /// <summary>
     /// Builds the claim for the endpoints in <c>@endpoints</c>, including rows postponed by a process that could not send them. Its cost grows
-    /// with the number of due rows; an index for it would slow down every message.
+    /// with the number of due rows; an index for it would slow down every message. Without <paramref name="looksAhead"/>, it omits the postponed rows.
     /// </summary>
-    public static string ForEndpoints(SqlDialect sql, string outbox, int limit) =>
+    public static string ForEndpoints(SqlDialect sql, string outbox, int limit, bool hasPosition, bool looksAhead) =>
         $"""
             WITH clock AS MATERIALIZED (SELECT {sql.Now} AS t),
             due AS MATERIALIZED (
-                SELECT o.id FROM {outbox} o WHERE o.due_at <= (SELECT {sql.NowPlus($"{LongestPostponed}")})
+                SELECT o.id FROM {outbox} o WHERE {From(hasPosition)}o.due_at <= (SELECT {sql.NowPlus(
+                $"{(looksAhead ? LongestPostponed : 0)}"
+            )})
                     AND (o.due_at <= {Now} OR (o.last_error IS NOT NULL AND o.token IS NULL))
                     AND {sql.AnyOf("o.endpoint", "@endpoints")} AND (NOT o.ordered OR NOT EXISTS (
                     SELECT 1 FROM {outbox} p WHERE p.group_id = o.group_id AND p.ordered AND p.id < o.id
@@ -107,6 +115,8 @@ internal sealed class OutboxClaim
             WHERE id IN (SELECT id FROM due)
             {Taken(sql)}
             """;
+
+    private static string From(bool hasPosition) => hasPosition ? "due_at >= @position AND " : "";
 
     // Clearing last_error marks the row as no longer postponed, so that no other process claims it during the lease.
     private static string Take(SqlDialect sql, string outbox)

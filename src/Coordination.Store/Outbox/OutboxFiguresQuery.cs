@@ -52,6 +52,7 @@ internal sealed class OutboxFiguresQuery
                 ) with
                 {
                     IsReadOnly = reader.GetBoolean(8),
+                    FirstDueAt = reader.IsDBNull(2) ? null : sql.ReadTime(reader, 2),
                 };
             },
             cancellationToken

@@ -12,11 +12,18 @@ internal sealed class OutboxStore : IOutboxStore
     /// <summary>The id range after a group's head within which the group's rows are postponed together with it.</summary>
     private const int Followers = 500;
 
+    /// <summary>With a position, only every so many claims for endpoints look for postponed rows, because dead rows lie among them.</summary>
+    private const int ClaimsPerLookAhead = 15;
+
     private readonly IUnitOfWorkFactory units;
     private readonly SqlDialect sql;
     private readonly string outbox;
-    private readonly ConcurrentDictionary<int, OutboxClaim> claims = new();
+    private readonly ConcurrentDictionary<(int Limit, bool HasPosition), OutboxClaim> claims = new();
     private readonly OutboxFiguresQuery figures;
+
+    /// <summary>Set while a <see cref="VacuumBlocker"/> slows the outbox.</summary>
+    private volatile OutboxPosition? position;
+    private int claimsForEndpoints;
 
     public OutboxStore(IUnitOfWorkFactory units)
     {
@@ -28,12 +35,17 @@ internal sealed class OutboxStore : IOutboxStore
 
     public async Task<IReadOnlyList<OutboxRow>> ClaimDueAsync(int limit, TimeSpan lease, CancellationToken cancellationToken)
     {
-        var texts = claims.GetOrAdd(limit, static (wanted, store) => new OutboxClaim(store.sql, store.outbox, wanted), this);
+        var from = Position();
+        var texts = claims.GetOrAdd(
+            (limit, from.Length > 0),
+            static (kind, store) => new OutboxClaim(store.sql, store.outbox, kind.Limit, kind.HasPosition),
+            this
+        );
         await using var work = units.Create();
-        var claimed = await ClaimAsync(work, new Statement(texts.Claim, Milliseconds("lease", lease)), cancellationToken);
+        var claimed = await ClaimAsync(work, new Statement(texts.Claim, [Milliseconds("lease", lease), .. from]), cancellationToken);
         if (claimed.Count < limit)
         {
-            work.Execute(new Statement(texts.Aside));
+            work.Execute(new Statement(texts.Aside, from));
         }
 
         Unhurry(work);
@@ -48,11 +60,12 @@ internal sealed class OutboxStore : IOutboxStore
         CancellationToken cancellationToken
     )
     {
+        var from = Position();
+        var looksAhead = from.Length == 0 || Interlocked.Increment(ref claimsForEndpoints) % ClaimsPerLookAhead == 0;
         await using var work = units.Create();
         var claim = new Statement(
-            OutboxClaim.ForEndpoints(sql, outbox, limit),
-            Milliseconds("lease", lease),
-            ("endpoints", endpoints.ToArray(), ColumnKind.Text)
+            OutboxClaim.ForEndpoints(sql, outbox, limit, hasPosition: from.Length > 0, looksAhead),
+            [Milliseconds("lease", lease), ("endpoints", endpoints.ToArray(), ColumnKind.Text), .. from]
         );
         var claimed = await ClaimAsync(work, claim, cancellationToken);
         Unhurry(work);
@@ -82,6 +95,11 @@ internal sealed class OutboxStore : IOutboxStore
 
     public async Task<TimeSpan?> NextDueAsync(CancellationToken cancellationToken)
     {
+        if (position is { } remembered)
+        {
+            return await remembered.NextDueAsync(cancellationToken);
+        }
+
         var rows = await units.QueryAsync(
             new Statement($"SELECT min(due_at), {sql.Now} FROM {outbox}"),
             reader => reader.IsDBNull(0) ? (TimeSpan?)null : sql.ReadTime(reader, 0) - sql.ReadTime(reader, 1),
@@ -224,7 +242,16 @@ internal sealed class OutboxStore : IOutboxStore
             cancellationToken
         );
 
-    public Task<OutboxFigures> FiguresAsync(CancellationToken cancellationToken) => figures.ReadAsync(units, cancellationToken);
+    public async Task<OutboxFigures> FiguresAsync(CancellationToken cancellationToken)
+    {
+        var blocker = await VacuumBlocker.ReadAsync(units, cancellationToken);
+        var read = await figures.ReadAsync(units, cancellationToken);
+        position = blocker is { SlowsOutbox: true } ? position ?? new OutboxPosition(units) : null;
+        position?.Include(read.FirstDueAt ?? DateTimeOffset.MaxValue);
+        return read with { Blocker = blocker };
+    }
+
+    private StatementParameter[] Position() => position is { } remembered ? [("position", remembered.Value, ColumnKind.Time)] : [];
 
     private OutboxRow Read(DbDataReader reader)
     {
