@@ -43,15 +43,21 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         ArgumentNullException.ThrowIfNull(context);
         context.SessionIfAny?.Swallowed.IncludesFinalFailures = true;
         var agent = factory.Create(context);
-        var conversation = context.IsInConversation ? new ConversationSession(agent, context.Conversation) : null;
+        var conversation = context.IsInConversation
+            ? new ConversationSession(agent, context.Conversation, context.SessionIfAny!.Conversations.Stored)
+            : null;
         var session =
             (conversation?.Stored ?? input.Session) is { ValueKind: JsonValueKind.Object } stored
             && (conversation is null || stored.GetPropertyCount() > 0)
                 ? await agent.DeserializeSessionAsync(stored, cancellationToken: cancellationToken)
                 : await agent.CreateSessionAsync(cancellationToken);
+        var isWorkflow = AgentTurn.IsWorkflow(session);
+        // A workflow runs its agent for each response by itself, and the agent then rejects the calls that still lack theirs.
+        context.SessionIfAny?.TakesOneApproval = isWorkflow;
+        List<AgentResponseUpdate> updates = [];
         var prompt = new ChatMessage(ChatRole.User, input.Prompt);
-        var turn = await RunAsync(conversation?.Begin(session, prompt) ?? [prompt]);
-        while (turn.Requests is { Count: > 0 } requests)
+        var turn = await RunAsync(conversation?.Begin(session, prompt) ?? [prompt], continues: false);
+        for (var round = 1; turn.Requests is { Count: > 0 } requests; round++)
         {
             var decisions = new ChatMessage { Role = ChatRole.User };
             foreach (var request in requests)
@@ -59,27 +65,27 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
                 decisions.Contents.Add(request.CreateResponse(await IsApprovedAsync(request, context)));
             }
 
-            turn = await RunAsync([decisions]);
+            turn = await RunAsync([decisions], continues: isWorkflow && WorkflowResumption.Prepare(session, context.SessionIfAny, round));
         }
 
         return new AIAgentReply
         {
-            Text = turn.Text,
+            Text = BadCharacters.Replace(turn.Text),
             Session = conversation is null
-                ? await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken)
+                ? BadCharacters.Replace(await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken))
                 : await conversation.EndAsync(session, prompt, turn.Text, cancellationToken),
         };
 
-        async Task<AgentTurn> RunAsync(ChatMessage[] messages)
+        async Task<AgentTurn> RunAsync(ChatMessage[] messages, bool continues)
         {
             // Only a workflow's stream has its exceptions.
-            var isWorkflow = AgentTurn.IsWorkflow(session);
             if (factory.PublishAs is null && !isWorkflow)
             {
                 return AgentTurn.Of(await agent.RunAsync(messages, session, cancellationToken: cancellationToken));
             }
 
-            List<AgentResponseUpdate> updates = [];
+            updates = continues ? updates : [];
+            var earlier = updates.Count;
             await foreach (var update in agent.RunStreamingAsync(messages, session, cancellationToken: cancellationToken))
             {
                 if (isWorkflow)
@@ -98,6 +104,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
             return isWorkflow
                 ? AgentTurn.OfWorkflow(
                     updates,
+                    earlier,
                     prefersOutputs: factory.PublishAs is null,
                     isLegacy: context.SessionIfAny?.Legacy is not null
                 )

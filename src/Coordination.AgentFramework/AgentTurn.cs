@@ -28,13 +28,14 @@ internal sealed record AgentTurn(string Text, List<ToolApprovalRequestContent> R
     }
 
     /// <param name="updates">The workflow's stream.</param>
+    /// <param name="earlier">How many of the updates precede the last approval. Only their text counts.</param>
     /// <param name="prefersOutputs">Whether the workflow's outputs replace the text of its agents, as they do in the framework's whole response.</param>
     /// <param name="isLegacy">Whether release 0.3 or older began the step, and has therefore answered every request.</param>
-    public static AgentTurn OfWorkflow(List<AgentResponseUpdate> updates, bool prefersOutputs, bool isLegacy)
+    public static AgentTurn OfWorkflow(List<AgentResponseUpdate> updates, int earlier, bool prefersOutputs, bool isLegacy)
     {
         // An agent's request appears as its output, and again as the workflow's own. The workflow takes an answer to the first for a new input.
-        var own = updates.FindAll(update => EventOf(update) == "RequestInfoEvent");
-        var requests = (isLegacy || own.Count == 0 ? updates : own)
+        var own = updates[earlier..].FindAll(update => EventOf(update) == "RequestInfoEvent");
+        var requests = (isLegacy || own.Count == 0 ? updates[earlier..] : own)
             .SelectMany(update => update.Contents)
             .OfType<ToolApprovalRequestContent>();
         var outputs = prefersOutputs ? updates.FindAll(IsOutput) : [];

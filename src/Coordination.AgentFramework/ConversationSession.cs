@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Coordination.Client;
+using System.Text.Json.Nodes;
 using Coordination.Workers;
 using Microsoft.Agents.AI;
 using Microsoft.Extensions.AI;
@@ -7,15 +7,15 @@ using Microsoft.Extensions.AI;
 namespace Coordination.AgentFramework;
 
 /// <summary>
-/// Keeps an agent's session in a conversation: its messages as the history, and the rest as a member of the state. A workflow's session fits only the
+/// Keeps an agent's session in a conversation: its messages as the history, and the rest in the state and the notes. A workflow's session fits only the
 /// workflow that wrote it, so a workflow starts anew in each turn and gets the history as its input.
 /// </summary>
-internal sealed class ConversationSession(AIAgent agent, ConversationContext conversation)
+internal sealed class ConversationSession(AIAgent agent, ConversationContext conversation, StoredResponses responses)
 {
-    private readonly JsonElement? stored = conversation.State<Saved>().Value?.AgentSession;
+    private readonly JsonElement? inState = conversation.State<Saved>().Value?.AgentSession;
 
     /// <summary>The session of the previous turn, without its messages.</summary>
-    public JsonElement? Stored => stored;
+    public JsonElement? Stored => SessionMembers.Join(inState, conversation.Notes.Session);
 
     /// <summary>Null if the agent stores its messages elsewhere.</summary>
     private InMemoryChatHistoryProvider? Provider =>
@@ -30,8 +30,12 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
             return [.. conversation.History.Append(prompt).Select(message => message.Clone())];
         }
 
+        responses.OfSession = (session as ChatClientAgentSession)?.ConversationId;
+        // Without an id, compaction takes a message that repeats the previous one for that one.
+        prompt.MessageId = $"turn-{conversation.Turn}";
+
         // What unfinished turns have left is input, so that it also reaches a session whose messages are stored elsewhere.
-        var known = conversation.History.Count - conversation.History.Reverse().TakeWhile(IsOfUnfinishedTurn).Count();
+        var known = conversation.History.Count - conversation.History.Reverse().TakeWhile(StoredResponses.IsAct).Count();
         List<ChatMessage> input = [.. conversation.History.Skip(known), prompt];
         while (conversation.History.Count > known)
         {
@@ -58,24 +62,46 @@ internal sealed class ConversationSession(AIAgent agent, ConversationContext con
             return empty;
         }
 
+        IEnumerable<ChatMessage>? copy = null;
         if (Provider is { } provider)
         {
+            copy = LocalCopyOf(session);
             conversation.History.Clear();
-            provider.GetMessages(session).ForEach(conversation.History.Add);
+            foreach (var message in copy ?? provider.GetMessages(session))
+            {
+                conversation.History.Add(message);
+            }
+
             provider.SetMessages(session, []);
         }
 
         var rest = await agent.SerializeSessionAsync(session, cancellationToken: cancellationToken);
-        if (stored is not { } before || !JsonElement.DeepEquals(before, rest))
+        (var small, conversation.Notes.Session) = SessionMembers.Split(copy is null ? rest : WithoutId(rest));
+        if (inState is not { } before || !JsonElement.DeepEquals(before, small))
         {
-            conversation.State<Saved>().Set(new Saved(rest));
+            conversation.State<Saved>().Set(new Saved(small));
         }
 
         return empty;
     }
 
-    private static bool IsOfUnfinishedTurn(ChatMessage message) =>
-        message.AdditionalProperties?.ContainsKey(ConversationRules.UnfinishedMark) is true;
+    /// <summary>The session's own property cannot be cleared.</summary>
+    private static JsonElement WithoutId(JsonElement session)
+    {
+        var members = JsonObject.Create(session)!;
+        members.Remove("conversationId");
+        return JsonSerializer.SerializeToElement(members);
+    }
+
+    /// <summary>Returns the messages of a session that no provider stores any longer. They become its history, which the framework can compact.</summary>
+    private IList<ChatMessage>? LocalCopyOf(AgentSession session) =>
+        session is ChatClientAgentSession { ConversationId: { } id }
+        && StoredResponses.IsLocal(id)
+        && responses.ById.TryGetValue(id, out var copy)
+            ? ForeignTurns
+                .Adapt(HistoryRepair.ForStorage(ForeignTurns.Plain(copy.Messages), []), options: null, sdk: null, ForeignTurns.IsCall)
+                .Prompt
+            : null;
 
     /// <summary>The agent's tools may keep further members in the state.</summary>
     private sealed record Saved(JsonElement? AgentSession = null);

@@ -14,6 +14,9 @@ public sealed record Reply
     /// <summary>Changes the answer's JSON, for a member that only one test needs.</summary>
     public Action<System.Text.Json.Nodes.JsonNode>? Edit { get; init; }
 
+    /// <summary>Changes the text on the wire, for what no JSON writer produces.</summary>
+    public Func<string, string> Rewrite { get; init; } = json => json;
+
     /// <summary>The service tier that answers, in the OpenAI formats and Anthropic's.</summary>
     public string? ServiceTier { get; init; }
 

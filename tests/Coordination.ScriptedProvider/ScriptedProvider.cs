@@ -83,6 +83,9 @@ public sealed class ScriptedProvider : IAsyncDisposable
         return http;
     }
 
+    /// <summary>Drops the stored responses and their items, as OpenAI does after 30 days.</summary>
+    public void ExpireResponses() => wires.OfType<ResponsesWire>().Single().Expire();
+
     public async ValueTask DisposeAsync()
     {
         await server.DisposeAsync();
@@ -123,7 +126,7 @@ public sealed class ScriptedProvider : IAsyncDisposable
 
         context.Response.StatusCode = status;
         context.Response.ContentType = "application/json";
-        await context.Response.WriteAsync(body.ToJsonString(), context.RequestAborted);
+        await context.Response.WriteAsync(reply?.Rewrite(body.ToJsonString()) ?? body.ToJsonString(), context.RequestAborted);
     }
 
     private async Task<(int Status, JsonNode Body, Reply? Reply)> AnswerAsync(IWire wire, ModelRequest request, HttpContext context)

@@ -37,6 +37,8 @@ internal static class ActMessages
     public static string Write(Guid runId, string message, IReadOnlyList<TurnAct> acts, string ending)
     {
         var messages = new JsonArray(Message("user", TextContent(Bounded(message))));
+        // Agent Framework's compaction takes messages with equal texts for the same one, unless both have ids.
+        messages[0]!["messageId"] = $"{runId:N}";
         var listed = acts.TakeLast(MaxActs).ToList();
         foreach (var (index, act) in listed.Index())
         {

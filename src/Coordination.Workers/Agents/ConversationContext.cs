@@ -19,20 +19,25 @@ public sealed class ConversationContext
     private readonly Lazy<TurnMessages> history;
     private readonly InPlaceEdits edits;
     private readonly StepRecords state;
+    private readonly string? storedState;
 
     internal ConversationContext(TurnStart start, EffectSession session)
     {
         (this.start, this.session) = (start, session);
         // A provider's items can be read only after the agent's constructor has loaded the provider's SDK.
         history = new(() => new([.. start.Parts.SelectMany(part => StoredMessages.Read(part, session.Conversations))], session.Scheduler));
-        var stored = session.Scheduler.TurnState is { } recorded ? recorded.Json : start.State;
+        storedState = session.Scheduler.TurnState is { } recorded ? recorded.Json : start.State;
         state = new StepRecords(null) { Scheduler = session.Scheduler };
         state.Declare(
             StateName,
-            stored is null
+            storedState is null
                 ? new RecordValue { Version = 0 }
-                : new RecordValue { Version = Math.Max(1, Turn - 1), Value = RecordTable.Parse(stored) }
+                : new RecordValue { Version = Math.Max(1, Turn - 1), Value = RecordTable.Parse(storedState) }
         );
+        var responses = session.Conversations.Stored;
+        Notes = new ConversationNotes(start.Parts, responses);
+        responses.History = () => history.IsValueCreated ? history.Value.Loaded.Select(mark => mark.Message) : [];
+        responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs() : [];
         session.UnansweredCalls = new();
         session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);
         session.Scheduler.WatchMessages = fromStart =>
@@ -57,6 +62,8 @@ public sealed class ConversationContext
 
     /// <summary>The user's message, for an agent that adds it to <see cref="History"/> only at the end of the turn.</summary>
     internal string? Prompt { get; set; }
+
+    internal ConversationNotes Notes { get; }
 
     /// <summary>Returns the conversation's state: one value of up to 32 KB as JSON. Tools may read and set it too.</summary>
     /// <typeparam name="T">The value. Members that it does not declare are ignored, and <see cref="SharedRecord{T}.Set"/> keeps them.</typeparam>
@@ -98,6 +105,7 @@ public sealed class ConversationContext
 
         var (added, replaces) = history.IsValueCreated ? Write(history.Value) : default;
         var changes = new TurnChanges(added, replaces, state.Changes!.TryGetValue(StateName, out var value) ? value.GetRawText() : null);
+        changes = Notes.AddTo(changes, changes.State ?? storedState);
         return changes is { Added: null, State: null } ? null
             : ConversationRules.ProblemWith(start, changes) is { } problem ? throw new PermanentFailure(problem, ReasonCode.ContractInvalid)
             : changes;

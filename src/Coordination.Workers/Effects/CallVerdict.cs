@@ -18,6 +18,9 @@ internal readonly record struct CallVerdict(bool Certain, bool Retryable, string
 internal sealed class CallFailedException(CallVerdict verdict, Exception? cause = null) : Exception(verdict.Detail, cause)
 {
     public CallVerdict Verdict => verdict;
+
+    /// <inheritdoc cref="ProviderFailure.IsStale"/>
+    public bool IsStale { get; init; }
 }
 
 /// <summary>

@@ -11,17 +11,10 @@ internal sealed class Conversations
 {
     private readonly ConcurrentDictionary<string, Origin> origins = new(StringComparer.Ordinal);
 
-    /// <summary>The tool loops that a provider stores, by conversation id. A fallback needs all their messages.</summary>
-    private readonly ConcurrentDictionary<string, StoredTurn> stored = new(StringComparer.Ordinal);
+    public StoredResponses Stored { get; } = new();
 
-    public void Note(IList<ChatMessage> prompt, string? conversation, ChatResponse response, Origin origin)
+    public void Note(ChatResponse response, Origin origin)
     {
-        if (response.ConversationId is { } id && (conversation is null || CanMove(conversation, prompt)))
-        {
-            // Function invocation reuses its list of messages.
-            stored[id] = new StoredTurn(conversation is null ? null : stored[conversation], [.. prompt, .. response.Messages]);
-        }
-
         var contents = response.Messages.SelectMany(message => message.Contents);
         foreach (var mark in contents.Select(MarkOf).OfType<string>())
         {
@@ -46,25 +39,22 @@ internal sealed class Conversations
             ? origins.GetValueOrDefault(result.CallId)
             : null;
 
-    /// <summary>Whether the prompt continues a tool loop whose stored messages this step has all seen.</summary>
+    /// <summary>Whether another model may continue a stored response: in a tool loop or in a later turn, and only with all its messages.</summary>
     public bool CanMove(string conversation, IList<ChatMessage> prompt) =>
-        stored.ContainsKey(conversation) && Continued(prompt) is not null;
+        StoredResponses.IsLocal(conversation)
+        || (
+            Stored.ById.GetValueOrDefault(conversation) is { IsPartial: false } copy
+            && (Continued(prompt) is not null || copy.Chain.Last().IsEarlier)
+        );
 
     /// <summary>Returns the request as the model can accept it. What no model of this step has produced counts as the first model's.</summary>
     public (IList<ChatMessage> Prompt, ChatOptions? Options) For(
         ModelAddress to,
         bool isFirst,
-        bool hasStoredIt,
         IList<ChatMessage> prompt,
         ChatOptions? options
     )
     {
-        if (options?.ConversationId is { } id && !hasStoredIt && CanMove(id, prompt))
-        {
-            (prompt, options) = ([.. stored[id].All, .. prompt], options.Clone());
-            options.ConversationId = null;
-        }
-
         return ForeignTurns.Adapt(prompt, options, to.Provider, IsForeign);
 
         bool IsForeign(AIContent content) =>
@@ -81,21 +71,4 @@ internal sealed class Conversations
 
     /// <summary>The model that has answered and, for a fallback, why the first model has not.</summary>
     internal sealed record Origin(ModelAddress Model, string? Cause);
-
-    private sealed record StoredTurn(StoredTurn? Previous, ChatMessage[] Messages)
-    {
-        public IEnumerable<ChatMessage> All
-        {
-            get
-            {
-                var turns = new Stack<ChatMessage[]>();
-                for (var turn = this; turn is not null; turn = turn.Previous)
-                {
-                    turns.Push(turn.Messages);
-                }
-
-                return turns.SelectMany(messages => messages);
-            }
-        }
-    }
 }

@@ -55,6 +55,9 @@ internal sealed partial class EffectSession
 
     public Conversations Conversations => LazyInitializer.EnsureInitialized(ref field!);
 
+    /// <summary>Whether the agent can take only one call that needs approval from an answer, as those of a hosted workflow do.</summary>
+    public bool TakesOneApproval { get; set; }
+
     public Guid RunId => settings.Command.RunId;
 
     public bool IsVote => settings.Command is VoteCommand;

@@ -134,7 +134,7 @@ internal sealed class AnswerStream(bool isLegacy)
     {
         var mayBeBilled = failure.MayBeBilled || hasBegun || failure.Status >= HttpStatusCode.InternalServerError;
         var verdict = CallErrors.Read(failure with { MayBeBilled = mayBeBilled }, retryAfter: null);
-        return new(verdict with { Detail = $"{Broken}: {verdict.Detail}" }, cause);
+        return new(verdict with { Detail = $"{Broken}: {verdict.Detail}" }, cause) { IsStale = failure.IsStale };
     }
 
     private static CallFailedException Failure(string detail, string code, Exception? cause) =>
@@ -168,7 +168,7 @@ internal sealed class AnswerStream(bool isLegacy)
                 .Contents.Where(content => content is not UsageContent && !ProviderAnswer.IsVoid(content))
                 .Select(content =>
                     content is TextContent text
-                        ? new TextContent(text.Text)
+                        ? new TextContent(BadCharacters.Replace(text.Text))
                         {
                             Annotations = text.Annotations,
                             AdditionalProperties = text.AdditionalProperties,
@@ -187,6 +187,7 @@ internal sealed class AnswerStream(bool isLegacy)
     private ChatResponseUpdate[] UpdatesOf(ChatResponse recorded)
     {
         var updates = recorded.ToChatResponseUpdates();
+        updates.LastOrDefault()?.ConversationId = recorded.ConversationId;
         if (!isLegacy && updates is [.., var last, { MessageId: null } usage] && updates.Length > recorded.Messages.Count)
         {
             (last.Contents, usage.Contents) = ([.. last.Contents, .. usage.Contents], []);
@@ -201,7 +202,7 @@ internal sealed class AnswerStream(bool isLegacy)
         var calls = new Queue<AIContent>(recorded.Messages.SelectMany(message => message.Contents).OfType<FunctionCallContent>());
         foreach (var update in held)
         {
-            update.Contents = [.. update.Contents.Select(content => content is FunctionCallContent ? calls.Dequeue() : content)];
+            update.Contents = [.. update.Contents.Select(Recorded).OfType<AIContent>()];
         }
 
         AIContent[] usage = recorded.Usage is { } details ? [new UsageContent(details)] : [];
@@ -209,8 +210,15 @@ internal sealed class AnswerStream(bool isLegacy)
         {
             FinishReason = recorded.FinishReason,
             ResponseId = recorded.ResponseId,
+            ConversationId = recorded.ConversationId,
             MessageId = recorded.Messages.LastOrDefault()?.MessageId,
         };
         return [.. held, end];
+
+        // The record may have fewer calls than the stream.
+        AIContent? Recorded(AIContent content) =>
+            content is not FunctionCallContent ? content
+            : calls.TryDequeue(out var call) ? call
+            : null;
     }
 }

@@ -7,12 +7,14 @@ namespace Coordination.Workers;
 /// 1. a request for approval that has no response becomes text;
 /// 2. a call that was added twice loses its copy;
 /// 3. <see cref="CallPairs"/> puts exactly one result after each call;
-/// 4. a user message precedes the first call.
+/// 4. a user message precedes the first call;
+/// 5. in a prompt, a message with nothing to send gets a text.
 /// It changes no message in place, and returns those that need no repair as they are. Pure.
 /// </summary>
 internal static class HistoryRepair
 {
     private const string LeadIn = "(No earlier message is shown.)";
+    private const string Empty = "(This message was empty.)";
 
     /// <summary>Repairs a history, except the calls and requests at its end, which the next turn may answer.</summary>
     /// <param name="history">The messages.</param>
@@ -40,8 +42,17 @@ internal static class HistoryRepair
         }
 
         var isBedrock = sdk == "aws.bedrock";
-        var repaired = Repair(prompt, keepsOpenEnd: false, needsUserFirst: isBedrock, []);
+        var repaired = WithoutEmptyMessages(Repair(prompt, keepsOpenEnd: false, needsUserFirst: isBedrock, []));
         return isBedrock || sdk == "anthropic" ? WithDistinctIds(repaired) : repaired;
+    }
+
+    /// <summary>Lets messages that have lost their beginning start with one of the user.</summary>
+    public static void BeginWithUser(List<ChatMessage> messages)
+    {
+        if (messages.FindIndex(message => message.Role != ChatRole.System) is >= 0 and var first && messages[first].Role != ChatRole.User)
+        {
+            messages.Insert(first, new(ChatRole.User, LeadIn));
+        }
     }
 
     /// <summary>Function invocation refuses such a request itself, before any model is called.</summary>
@@ -128,6 +139,39 @@ internal static class HistoryRepair
 
             return isFirst;
         }
+    }
+
+    /// <summary>Leaving an empty answer out would fail on the servers whose templates need alternating roles.</summary>
+    private static List<ChatMessage> WithoutEmptyMessages(List<ChatMessage> prompt)
+    {
+        List<ChatMessage> sent = [];
+        List<AIContent> reasoning = [];
+        foreach (var (index, message) in prompt.Index())
+        {
+            var isEmpty =
+                !message.Contents.Any(ProviderAnswer.IsSubstantial) && message is not { Contents: [], RawRepresentation: not null };
+            var isAnswer = message.Role == ChatRole.Assistant;
+            if (!isEmpty || message.Role == ChatRole.System)
+            {
+                sent.Add(reasoning.Count > 0 ? CallPairs.With(message, [.. reasoning, .. message.Contents])! : message);
+            }
+            else if (isAnswer && prompt.ElementAtOrDefault(index + 1)?.Role == ChatRole.Assistant)
+            {
+                reasoning.AddRange(message.Contents.OfType<TextReasoningContent>());
+                continue;
+            }
+            else if (
+                message.Role == ChatRole.User
+                || (isAnswer && index + 1 < prompt.Count && sent.LastOrDefault()?.Role != ChatRole.Assistant)
+            )
+            {
+                sent.Add(new(message.Role, Empty));
+            }
+
+            reasoning.Clear();
+        }
+
+        return sent;
     }
 
     private static IList<ChatMessage> WithDistinctIds(List<ChatMessage> prompt)

@@ -25,6 +25,9 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
     /// <summary>Whether the client has <c>UseOpenTelemetry</c>, and its spans are collected.</summary>
     public bool IsInstrumented { get; init; }
 
+    /// <summary>Whether it is OpenAI's client of Chat Completions, which has the same address as that of Responses.</summary>
+    public bool IsChatCompletions { get; init; }
+
     public ProviderIdentity? Provider { get; init; }
 
     public PriceLookup Lookup =>
@@ -59,6 +62,7 @@ internal sealed record ModelRoute(int Index, ModelAddress To, string? Backend, M
                         return new ModelRoute(index, to, marked?.Backend, (index == 0 ? price : null) ?? marked?.Price)
                         {
                             Provider = ProviderIdentity.Of(model, known),
+                            IsChatCompletions = ProviderIdentity.IsChatCompletions(model),
                             Server = known?.ProviderUri is { IsAbsoluteUri: true } server ? server : null,
                             IsInstrumented =
                                 (model.GetService<ActivitySource>() ?? client.GetService<ActivitySource>())?.HasListeners() is true,

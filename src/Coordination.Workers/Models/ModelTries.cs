@@ -16,6 +16,9 @@ internal sealed class ModelTries(
     /// <summary>The member of an intent's arguments that says why a fallback was asked.</summary>
     private const string Cause = "fallbackCause";
 
+    /// <summary>The additional property of a recorded answer whose model has not seen all the earlier messages.</summary>
+    private const string LostMessages = "coordination:lostMessages";
+
     /// <summary>The check that will judge the answer, if any.</summary>
     public AnswerCheck? Check { get; init; }
 
@@ -171,14 +174,8 @@ internal sealed class ModelTries(
     )
     {
         var to = route.To;
-        var hasStoredIt = options?.ConversationId is { } stored && FallbackChatClient.OwnerOf(stored).Index == route.Index;
         // A replay sends nothing, and so need not adapt the prompt.
-        var sent = new Lazy<(IList<ChatMessage> Prompt, ChatOptions? Options)>(() =>
-        {
-            var valid =
-                session.Scheduler.IsTurn && options?.ConversationId is null ? HistoryRepair.ForProvider(prompt, to.Provider) : prompt;
-            return routes.Count == 1 ? (valid, options) : session.Conversations.For(to, route.Index == 0, hasStoredIt, valid, options);
-        });
+        var sent = new Lazy<SentPrompt>(() => SentPrompt.For(session, route, isChain: routes.Count > 1, prompt, options));
         ProviderAnswer? fresh = null;
         var intent = session.ModelIntent(key, to.Backend, arguments) with
         {
@@ -189,7 +186,7 @@ internal sealed class ModelTries(
                 route.Lookup,
                 options?.MaxOutputTokens,
                 route.Price,
-                () => PromptHasher.Of(session).SizeOf(sent.Value.Prompt, options)
+                () => PromptHasher.Of(session).SizeOf(sent.Value.Messages, options)
             )
             {
                 Operation = inner is EmbeddingCall ? EmbeddingCall.Operation : "chat",
@@ -200,18 +197,62 @@ internal sealed class ModelTries(
                 },
                 IsInstrumented = route.IsInstrumented,
                 Describe = (span, withContent) =>
-                    ChatSpan.Describe(span, fresh?.Usage, sent.Value.Prompt, options, fresh?.Response, withContent),
+                    ChatSpan.Describe(span, fresh?.Usage, sent.Value.Messages, options, fresh?.Response, withContent),
             },
         };
         session.Legacy?.Values.Calling(intent.Key);
         var answer = await session.RequestAsync(
             intent,
-            async (_, token) =>
-                RecordedResponse.Write((fresh = await AskAsync(key, route, sent.Value.Prompt, sent.Value.Options, token)).Response),
+            async (_, token) => RecordedResponse.Write((fresh = await ObtainAsync(key, route, sent.Value, token)).Response),
             probe: null,
             new CallNotes<JsonElement>((_, record) => WithUsage(record, fresh!, route))
         );
         return (RecordedResponse.Read(answer, fresh?.Response), fresh is not null);
+    }
+
+    /// <summary>Returns the answer to record. A provider that refuses what was stored or signed earlier is asked again without that.</summary>
+    private async Task<ProviderAnswer> ObtainAsync(ModelKey key, ModelRoute route, SentPrompt sent, CancellationToken token)
+    {
+        ProviderAnswer answer;
+        try
+        {
+            answer = await AskAsync(key, route, sent.Messages, sent.Options, token);
+        }
+        catch (CallFailedException refusal) when (refusal.IsStale && !sent.IsPortable && Stream is not { HasBegun: true })
+        {
+            if (SentPrompt.Portable(session, route, prompt, options) is not { } portable)
+            {
+                throw;
+            }
+
+            EffectScope.Current!.BeginAnotherRequest();
+            sent = portable;
+            answer = await AskAsync(key, route, sent.Messages, sent.Options, token);
+        }
+
+        var (response, stored) = (answer.Response, session.Conversations.Stored);
+        if (session.Scheduler.IsTurn && options?.ConversationId is { } id && (sent.IsPortable || stored.StandsForMessages(id)))
+        {
+            if ((sent.IsPortable || response.ConversationId is null) && stored.Before(id, prompt).IsPartial)
+            {
+                (response.AdditionalProperties ??= [])[LostMessages] = true;
+            }
+
+            // The agent does not have the earlier messages, so it needs an id from any provider.
+            response.ConversationId ??= StoredResponses.LocalPrefix + key.Value;
+        }
+
+        if (session.TakesOneApproval && options?.Tools is { } tools)
+        {
+            ProviderAnswer.KeepOneApproval(response, tools);
+        }
+
+        if (options?.ResponseFormat is ChatResponseFormatJson && Stream is null)
+        {
+            response.Messages.SelectMany(message => message.Contents).OfType<TextContent>().ToList().ForEach(BadCharacters.ReplaceEscapes);
+        }
+
+        return answer;
     }
 
     /// <summary>Calls the provider once.</summary>
@@ -252,7 +293,7 @@ internal sealed class ModelTries(
                 && ProviderErrors.Of(scope.LastResponse, error) is { } thrown
             )
         {
-            throw new CallFailedException(CallErrors.Read(thrown, scope.RetryAfter), error);
+            throw new CallFailedException(CallErrors.Read(thrown, scope.RetryAfter), error) { IsStale = thrown.IsStale };
         }
 
         if (answer.Failure is not { } failure)
@@ -265,7 +306,10 @@ internal sealed class ModelTries(
             scope.AddSpent(new Amount(cost, usage.Input + usage.Output));
         }
 
-        throw new CallFailedException(CallErrors.Read(failure, scope.RetryAfter));
+        throw new CallFailedException(CallErrors.Read(failure, scope.RetryAfter))
+        {
+            IsStale = failure is { IsStale: true, MayBeBilled: false },
+        };
     }
 
     /// <summary>The recorded intent says which model has answered and why, so a replay reports the same.</summary>
@@ -274,6 +318,7 @@ internal sealed class ModelTries(
         session.UnansweredCalls?.Note(prompt, options, response);
         if (routes.Count == 1)
         {
+            NoteStored(response, routes[0]);
             return;
         }
 
@@ -281,7 +326,8 @@ internal sealed class ModelTries(
         var cause = arguments is null ? null : JsonNode.Parse(arguments)?[Cause]?.GetValue<string>();
         var candidates = usable.FindAll(route => (route.Index > 0) == (cause is not null));
         var route = candidates.Find(one => one.To == address) ?? candidates.Find(one => one.To.Model == address?.Model) ?? usable[0];
-        session.Conversations.Note(prompt, options?.ConversationId, response, new Conversations.Origin(route.To, cause));
+        NoteStored(response, route);
+        session.Conversations.Note(response, new Conversations.Origin(route.To, cause));
         Check?.AnsweredBy(route.Index, route != usable[^1], cause);
         if (route.Index > 0)
         {
@@ -292,6 +338,20 @@ internal sealed class ModelTries(
                 isFresh
             );
         }
+    }
+
+    private void NoteStored(ChatResponse response, ModelRoute route)
+    {
+        var hasLostMessages = response.AdditionalProperties?.Remove(LostMessages) is true;
+        if (hasLostMessages)
+        {
+            session.Warn(
+                "The provider does not have the stored response that the conversation continues, and the conversation has no whole copy of it. "
+                    + "The model has answered without some of the earlier messages."
+            );
+        }
+
+        session.Conversations.Stored.Note(prompt, options?.ConversationId, response, route.To, hasLostMessages);
     }
 
     private ModelKey? TakeLegacy(Func<ChatResponseFormat>? format, ModelAddress to)

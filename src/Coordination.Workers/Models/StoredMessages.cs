@@ -6,13 +6,15 @@ namespace Coordination.Workers;
 
 /// <summary>
 /// A part of a conversation's history as it is stored: an array in the JSON of Microsoft.Extensions.AI. Further members of a content hold what the journal
-/// knows of it too: the provider's own item, the kind of a tool's result, and the model of a fallback chain that has produced it.
+/// knows of it too: the provider's own item, the kind of a tool's result, and the model of a fallback chain that has produced it. A further member of the last
+/// message holds the change of the conversation's notes, which release 0.4 ignores.
 /// </summary>
 internal static class StoredMessages
 {
     private const string Item = "coordination:providerItem";
     private const string ResultKind = "coordination:result";
     private const string Origin = "coordination:origin";
+    private const string Notes = "coordination:notes";
 
     private static readonly JsonSerializerOptions Compact = new() { Encoder = AgentJson.Options.Encoder };
 
@@ -25,7 +27,7 @@ internal static class StoredMessages
 
     public static IEnumerable<ChatMessage> Read(string part, Conversations origins)
     {
-        foreach (var json in JsonElement.Parse(part).EnumerateArray())
+        foreach (var json in JsonElement.Parse(part).EnumerateArray().Where(json => !IsOnlyNotes(json)))
         {
             var message = json.Deserialize<ChatMessage>(ChatJson.Options)!;
             RecordedResponse.Unwrap(message.AdditionalProperties);
@@ -42,7 +44,7 @@ internal static class StoredMessages
     public static int? PrefixLength(IEnumerable<string> parts, ChatMessage[] messages, Conversations origins)
     {
         var count = 0;
-        foreach (var stored in parts.SelectMany(part => JsonNode.Parse(part)!.AsArray()))
+        foreach (var stored in parts.SelectMany(MessagesIn))
         {
             if (count == messages.Length || !JsonNode.DeepEquals(stored, Write(messages[count++], origins)))
             {
@@ -51,6 +53,43 @@ internal static class StoredMessages
         }
 
         return count;
+    }
+
+    public static JsonElement? NotesIn(string part) =>
+        part.Contains(Notes, StringComparison.Ordinal)
+        && JsonElement.Parse(part).EnumerateArray().LastOrDefault().At(Notes) is { ValueKind: JsonValueKind.Array } notes
+            ? notes
+            : null;
+
+    /// <summary>A part without messages gets a tool's message without contents, for which the SDKs of OpenAI and Anthropic send nothing.</summary>
+    public static string WithNotes(string? part, JsonArray notes)
+    {
+        var messages = JsonNode.Parse(part ?? "[]")!.AsArray();
+        if (messages.Count == 0)
+        {
+            messages.Add(Write(new ChatMessage(ChatRole.Tool, []), origins: null));
+        }
+
+        messages[^1]![Notes] = notes;
+        return messages.ToJsonString(Compact);
+    }
+
+    /// <summary>Returns one part with the messages of all, and without their notes.</summary>
+    public static string Join(IEnumerable<string> parts) => new JsonArray([.. parts.SelectMany(MessagesIn)]).ToJsonString(Compact);
+
+    private static bool IsOnlyNotes(JsonElement message) =>
+        message.TryGetProperty(Notes, out _)
+        && message.At("role").AsString() == ChatRole.Tool.Value
+        && !message.At("contents").AsItems().Any();
+
+    private static IEnumerable<JsonNode> MessagesIn(string part)
+    {
+        foreach (var json in JsonElement.Parse(part).EnumerateArray().Where(json => !IsOnlyNotes(json)))
+        {
+            var message = JsonObject.Create(json)!;
+            message.Remove(Notes);
+            yield return message;
+        }
     }
 
     private static JsonNode Write(ChatMessage message, Conversations? origins)

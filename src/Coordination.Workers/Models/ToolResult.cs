@@ -22,6 +22,10 @@ internal static class ToolResult
                 JsonSerializer.SerializeToElement<IList<AIContent>>([.. contents], ChatJson.Options),
                 Contents
             ),
+            JsonElement { ValueKind: not JsonValueKind.Undefined } json => (
+                JsonSerializer.SerializeToElement(BadCharacters.Replace(json, keepsNul: true), ChatJson.Options),
+                null
+            ),
             _ => (
                 JsonSerializer.SerializeToElement(result, ChatJson.Options),
                 result is null ? Nothing

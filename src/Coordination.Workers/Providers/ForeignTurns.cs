@@ -8,6 +8,22 @@ namespace Coordination.Workers;
 /// </summary>
 internal static class ForeignTurns
 {
+    public static bool IsCall(AIContent content) => content is FunctionCallContent;
+
+    /// <summary>Copies what any provider can take of the messages: no reasoning, no approvals, and none of a provider's own items.</summary>
+    public static List<ChatMessage> Plain(IEnumerable<ChatMessage> messages) =>
+        [
+            .. messages
+                .Select(message => new ChatMessage(
+                    message.Role,
+                    [.. message.Contents.Select(one => Plain(one, message.Role)).OfType<AIContent>()]
+                )
+                {
+                    AuthorName = message.AuthorName,
+                })
+                .Where(message => message.Contents.Count > 0),
+        ];
+
     /// <param name="prompt">The messages.</param>
     /// <param name="options">The call's options.</param>
     /// <param name="sdk">The SDK's name for the provider that gets the request.</param>
@@ -69,4 +85,14 @@ internal static class ForeignTurns
             return id;
         }
     }
+
+    private static AIContent? Plain(AIContent content, ChatRole role) =>
+        content switch
+        {
+            TextContent text => new TextContent(text.Text),
+            FunctionCallContent call => new FunctionCallContent(call.CallId, call.Name, call.Arguments),
+            FunctionResultContent result => new FunctionResultContent(result.CallId, result.Result) { Exception = result.Exception },
+            DataContent or UriContent or HostedFileContent when role != ChatRole.Assistant => content,
+            _ => null,
+        };
 }

@@ -32,6 +32,7 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
         }
 
         var contents = response.Messages.SelectMany(message => message.Contents).ToList();
+        contents.ForEach(BadCharacters.Replace);
         var isEmpty = !contents.Exists(IsSubstantial);
         var failure =
             raws.Select(FailureIn).LastOrDefault(found => found is not null)
@@ -56,6 +57,21 @@ internal sealed record ProviderAnswer(ChatResponse Response, ModelUsage? Usage, 
             .Messages.SelectMany(message => message.Contents)
             .OfType<FunctionCallContent>()
             .FirstOrDefault(call => call.AdditionalProperties?.ContainsKey(Unparsed) is true);
+
+    /// <summary>Drops the calls that need approval, except the first. The model makes them again when it has that one's result.</summary>
+    public static void KeepOneApproval(ChatResponse response, IList<AITool> tools)
+    {
+        var names = tools.Where(tool => tool.GetService<ApprovalRequiredAIFunction>() is not null).Select(tool => tool.Name).ToList();
+        var further = response
+            .Messages.SelectMany(message => message.Contents)
+            .Where(content => content is FunctionCallContent call && names.Contains(call.Name))
+            .Skip(1)
+            .ToList();
+        foreach (var message in response.Messages.Where(message => message.Contents.Any(further.Contains)))
+        {
+            message.Contents = [.. message.Contents.Where(content => !further.Contains(content))];
+        }
+    }
 
     /// <summary>Google's adapter turns a part with an empty text into content that, once recorded, becomes a message without parts.</summary>
     public static bool IsVoid(AIContent content) => content.GetType() == typeof(AIContent) && At(content.RawRepresentation, "Text") is "";

@@ -16,6 +16,9 @@ internal sealed record ProviderFailure(HttpStatusCode Status, string? Code)
 
     /// <summary>Whether the model had begun to answer, so that the provider may bill the call.</summary>
     public bool MayBeBilled { get; init; }
+
+    /// <summary>Whether the provider refuses what it or another provider has produced earlier: a stored response, reasoning, or the id of a call.</summary>
+    public bool IsStale { get; init; }
 }
 
 /// <summary>
@@ -35,12 +38,38 @@ internal static partial class ProviderErrors
         ("exceeds the maximum number of tokens", TooLong),
         ("maximum context length", TooLong),
         ("exceeds the context window", TooLong),
+        ("exceeds the available context size", TooLong),
+        ("maximum prompt length", TooLong),
+        ("greater than the context length", TooLong),
+        ("input is too long", TooLong),
+        ("exceeded model token limit", TooLong),
         ("credit balance is too low", ExhaustedQuota),
         ("specified API usage limits", ExhaustedQuota),
         ("specified workspace API usage limits", ExhaustedQuota),
         ("credits are depleted", ExhaustedQuota),
         ("spending cap", ExhaustedQuota),
         ("Budget has been exceeded", ExhaustedQuota),
+    ];
+
+    /// <summary>Parts of the message, the code or the parameter of an error that <see cref="ProviderFailure.IsStale"/>.</summary>
+    private static readonly string[] StalePhrases =
+    [
+        "previous_response",
+        "previous response",
+        "conversation with id",
+        "item with id",
+        "no tool output found",
+        "encrypted_content",
+        "encrypted content",
+        "'reasoning' was provided without",
+        "without its required 'reasoning'",
+        "`thinking` block",
+        "`redacted_thinking` block",
+        "thinking.signature",
+        "thought_signature",
+        "thought signature",
+        "tool call id",
+        "tool_use.id",
     ];
 
     /// <summary>The endings of further codes that mean an empty account or a spending limit.</summary>
@@ -138,7 +167,12 @@ internal static partial class ProviderErrors
                 .Where(known => code?.Contains(known.Part, StringComparison.OrdinalIgnoreCase) is true)
                 .Select(known => known.Status)
                 .FirstOrDefault(HttpStatusCode.InternalServerError);
-        return new ProviderFailure(status.Value, code) { RetryAfter = RetryDelayIn(error) };
+        var said = $"{TextIn(error) ?? TextIn(error, "message")} {code} {TextIn(error, "param")}";
+        return new ProviderFailure(status.Value, code)
+        {
+            RetryAfter = RetryDelayIn(error),
+            IsStale = Array.Exists(StalePhrases, phrase => said.Contains(phrase, StringComparison.OrdinalIgnoreCase)),
+        };
     }
 
     /// <summary>Google sends no <c>Retry-After</c>, but a <c>google.rpc.RetryInfo</c> with a delay such as <c>12.5s</c>.</summary>
@@ -156,7 +190,7 @@ internal static partial class ProviderErrors
         var message = TextIn(error) ?? TextIn(error, "message");
         var byPhrase = Array.Find(Phrases, known => message?.Contains(known.Phrase, StringComparison.OrdinalIgnoreCase) is true).Code;
         string?[] codes = [TextIn(error, "code"), byPhrase, TextIn(error, "type"), TextIn(error, "status")];
-        var first = codes.FirstOrDefault(IsCode);
+        var first = codes.Any(code => code is TooLong or "exceed_context_size_error") ? TooLong : codes.FirstOrDefault(IsCode);
         var isQuota = codes
             .Append(TextIn(error, "details", "error_code"))
             .Any(code => QuotaCodes.Any(known => code?.EndsWith(known, StringComparison.Ordinal) is true));

@@ -51,5 +51,8 @@ internal sealed record ProviderIdentity(string Name, params string[] PricePrefix
             ?? (metadata?.ProviderName == "openai" && OpenAITypes.Any(type => IsAzure(client.GetService(type))) ? Azure : null);
     }
 
+    public static bool IsChatCompletions(IChatClient client) =>
+        OpenAITypes.Any(type => type.FullName == OpenAIClients[0] && client.GetService(type) is not null);
+
     private static bool IsAzure(object? client) => client?.GetType().Assembly.GetName().Name == "Azure.AI.OpenAI";
 }

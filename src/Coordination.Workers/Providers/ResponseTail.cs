@@ -28,7 +28,7 @@ internal sealed class ResponseTail
         }
     }
 
-    /// <summary>Replaces the response's content with one that passes it on unchanged.</summary>
+    /// <summary>Replaces the response's content with one that passes it on, except for halves of surrogate pairs, on which an SDK would fail.</summary>
     public static ResponseTail Of(HttpResponseMessage response)
     {
         if (response.Content is not ObservedContent observed)
@@ -68,13 +68,22 @@ internal sealed class ResponseTail
 
         public ResponseTail Tail { get; }
 
+        /// <summary>Binary streams have checksums.</summary>
+        private bool IsJson =>
+            Headers.ContentEncoding.Count == 0
+            && Headers.ContentType?.MediaType is { } type
+            && (
+                type.EndsWith("json", StringComparison.OrdinalIgnoreCase)
+                || type.Equals("text/event-stream", StringComparison.OrdinalIgnoreCase)
+            );
+
         protected override Stream CreateContentReadStream(CancellationToken cancellationToken) =>
-            new ObservedStream(inner.ReadAsStream(cancellationToken), Tail);
+            new ObservedStream(inner.ReadAsStream(cancellationToken), Tail, IsJson);
 
         protected override Task<Stream> CreateContentReadStreamAsync() => CreateContentReadStreamAsync(CancellationToken.None);
 
         protected override async Task<Stream> CreateContentReadStreamAsync(CancellationToken cancellationToken) =>
-            new ObservedStream(await inner.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), Tail);
+            new ObservedStream(await inner.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), Tail, IsJson);
 
         protected override void SerializeToStream(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
             CreateContentReadStream(cancellationToken).CopyTo(stream);
@@ -105,8 +114,16 @@ internal sealed class ResponseTail
         }
     }
 
-    private sealed class ObservedStream(Stream inner, ResponseTail tail) : Stream
+    private sealed class ObservedStream(Stream inner, ResponseTail tail, bool isJson) : Stream
     {
+        private readonly byte[] received = new byte[4096];
+
+        // The bytes from start to ready can be read, and those up to end wait for the rest of an escape.
+        private int start;
+        private int ready;
+        private int end;
+        private bool hasEnded;
+
         public override bool CanRead => inner.CanRead;
         public override bool CanSeek => false;
         public override bool CanWrite => false;
@@ -118,16 +135,27 @@ internal sealed class ResponseTail
             set => throw new NotSupportedException();
         }
 
-        public override int Read(byte[] buffer, int offset, int count) =>
-            tail.Keep(buffer.AsSpan(offset, inner.Read(buffer, offset, count)));
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            while (start == ready && !hasEnded)
+            {
+                Received(inner.Read(Room().Span));
+            }
+
+            return Take(buffer.AsSpan(offset, count));
+        }
 
         public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
             ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-            return tail.Keep(buffer.Span[..count]);
+            while (start == ready && !hasEnded)
+            {
+                Received(await inner.ReadAsync(Room(), cancellationToken).ConfigureAwait(false));
+            }
+
+            return Take(buffer.Span);
         }
 
         public override void Flush() { }
@@ -146,6 +174,27 @@ internal sealed class ResponseTail
             }
 
             base.Dispose(disposing);
+        }
+
+        private Memory<byte> Room()
+        {
+            received.AsSpan(ready..end).CopyTo(received);
+            (start, ready, end) = (0, 0, end - ready);
+            return received.AsMemory(end);
+        }
+
+        private void Received(int count)
+        {
+            (end, hasEnded) = (end + count, count == 0);
+            ready = isJson ? BadCharacters.ReplaceEscapes(received.AsSpan(0, end), keepsNul: true, isWhole: hasEnded) : end;
+        }
+
+        private int Take(Span<byte> buffer)
+        {
+            var taken = received.AsSpan(start, Math.Min(buffer.Length, ready - start));
+            taken.CopyTo(buffer);
+            start += taken.Length;
+            return tail.Keep(taken);
         }
     }
 }

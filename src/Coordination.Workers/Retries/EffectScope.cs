@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Runtime.InteropServices;
 
 namespace Coordination.Workers;
 
@@ -155,6 +156,16 @@ internal sealed class EffectScope
             }
 
             return index == 0 ? Key : $"{Key}-{index + 1}";
+        }
+    }
+
+    /// <summary>Lets a model call send another body after a refusal. That request gets a key of its own.</summary>
+    public void BeginAnotherRequest()
+    {
+        lock (gate)
+        {
+            CollectionsMarshal.AsSpan(written).Fill("");
+            (LastResponse, WasAnswered) = (null, false);
         }
     }
 

@@ -113,6 +113,13 @@ public sealed class A_provider_s_failure
         );
     }
 
+    [Theory]
+    [InlineData("exceed_context_size_error", "The request is too large.")]
+    [InlineData("invalid_request_error", "This model's maximum prompt length is 131072 but the request contains 537812 tokens.")]
+    [InlineData(null, "The number of tokens to keep from the initial prompt is greater than the context length.")]
+    public void That_is_a_prompt_beyond_the_context_window_has_one_code(string? code, string message) =>
+        ProviderErrors.Reported(code, message).Code.ShouldBe("context_length_exceeded");
+
     [Theory, MemberData(nameof(Clients))]
     public async Task That_is_an_empty_account_goes_to_the_fallback_at_once(Sdk sdk, bool isStreamed)
     {

@@ -1,4 +1,5 @@
 using Coordination.AgentFramework;
+using Coordination.Contracts;
 using Coordination.Models.Tests.Conformance;
 using Coordination.Testing.Providers;
 using Coordination.Workers;
@@ -58,8 +59,88 @@ public sealed class A_hosted_workflow
         provider.Requests.Where(request => request.Refusal is not null).Select(request => request.Body).ShouldBeEmpty();
         (await host.OutputAsync(run)).ShouldContain("Sent.");
         shop.Refunds.ShouldBe(isApproved ? [500] : []);
-        // After its own approval, the framework gives every agent another turn.
-        provider.Requests.Count.ShouldBe(onToolLoop ? 3 : 5);
+        provider.Requests.Count.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData("handoff", Sdk.OpenAIChat, false)]
+    [InlineData("handoff", Sdk.OpenAIResponses, false)]
+    [InlineData("handoff", Sdk.Anthropic, true)]
+    [InlineData("sequential", Sdk.OpenAIChat, false)]
+    [InlineData("concurrent", Sdk.OpenAIChat, false)]
+    [InlineData("concurrent", Sdk.OpenAIChat, true)]
+    [InlineData("group chat", Sdk.OpenAIChat, false)]
+    [InlineData("group chat", Sdk.OpenAIChat, true)]
+    public async Task Of_any_builder_goes_on_after_approvals_and_a_rejection_in_each_turn(string builder, Sdk sdk, bool onToolLoop)
+    {
+        await using var provider = ScriptedProvider.Start(request => AnswerOfTeam(request, refunds: 2));
+        var model = provider.Chat(sdk);
+        await using var host = await StartAsync(
+            null,
+            context => Team(builder, context, onToolLoop ? context.ToolLoop(model) : context.Model(model))
+        );
+        var chat = host.Runs.Conversation(new AgentContract<AIAgentRequest, AIAgentReply>("flow"), "ada");
+
+        foreach (var isFirstApproved in new[] { true, false })
+        {
+            var turn = await chat.SendAsync(new() { Prompt = "Refund me." }, $"{isFirstApproved}");
+            await host.AnswerAsync(turn, isFirstApproved);
+            await host.AnswerAsync(turn, true);
+
+            var reply = (await host.Runs.WaitAsync(turn, Embedded.Patience)).Value.Text;
+            reply.ShouldContain("Sent.");
+            reply.Contains("A draft.").ShouldBe(builder != "handoff");
+        }
+
+        shop.Refunds.ShouldBe([1, 2, 2]);
+        provider.Refusals.ShouldBeEmpty();
+        provider.Requests.Count.ShouldBe(8);
+    }
+
+    [Theory, InlineData("handoff", Sdk.OpenAIChat), InlineData("sequential", Sdk.OpenAIResponses)]
+    public async Task Makes_each_approved_call_of_an_answer_that_has_two(string builder, Sdk sdk)
+    {
+        var both = Reply.Of(new ToolCallItem("refund", """{"cents":1}"""), new ToolCallItem("refund", """{"cents":2}"""));
+        await using var provider = ScriptedProvider.Start(request =>
+            request.System.Contains("You pay.") && request.ToolCalls.Count == 0 ? both : AnswerOfTeam(request, refunds: 2)
+        );
+        await using var host = await StartAsync(null, context => Team(builder, context, context.Model(provider.Chat(sdk))));
+        var run = await SubmitAsync(host);
+
+        await host.AnswerAsync(run, true);
+        await host.AnswerAsync(run, true);
+
+        (await host.OutputAsync(run)).ShouldContain("Sent.");
+        shop.Refunds.ShouldBe([1, 2]);
+    }
+
+    [Fact]
+    public async Task Finds_the_answers_of_the_further_turn_that_an_earlier_release_gave_after_an_approval()
+    {
+        var token = TestContext.Current.CancellationToken;
+        await using var provider = ScriptedProvider.Start(request => AnswerOfTeam(request, refunds: 1));
+        var (model, context) = (provider.Chat(Sdk.OpenAIChat), new TestAgentContext());
+        var question = await Should.ThrowAsync<InputRequiredException>(AsEarlierReleaseAsync);
+        context = await context.NextAttemptAsync(question.QuestionId, true);
+        await AsEarlierReleaseAsync();
+        context = await context.NextAttemptAsync();
+
+        await new AIAgentStep<Factory>(new(null, Make)).ExecuteAsync(new() { Prompt = "Write." }, context, token);
+
+        provider.Requests.Count.ShouldBe(5);
+        context.SessionIfAny.Scheduler.Unrequested(RequestKind.Model).ShouldBeEmpty();
+
+        AIAgent Make(AgentContext current) => Team("sequential", current, current.Model(model));
+
+        async Task AsEarlierReleaseAsync()
+        {
+            var agent = Make(context);
+            var session = await agent.CreateSessionAsync(token);
+            var updates = await agent.RunStreamingAsync("Write.", session, cancellationToken: token).ToListAsync(token);
+            var request = updates.SelectMany(update => update.Contents).OfType<ToolApprovalRequestContent>().Last();
+            await context.Questions.ApproveAsync("refund", ((FunctionCallContent)request.ToolCall).Arguments);
+            await agent.RunAsync(new ChatMessage(ChatRole.User, [request.CreateResponse(true)]), session, cancellationToken: token);
+        }
     }
 
     [Theory]
@@ -130,6 +211,32 @@ public sealed class A_hosted_workflow
                 new ChatClientAgent(context.Model(model), tools: [new ApprovalRequiredAIFunction(shop.RefundTool(context))])
             )
             .AsAIAgent();
+
+    private static Reply AnswerOfTeam(ModelRequest request, int refunds) =>
+        request.System.Contains("You pay.")
+            ? request.ToolCalls.Count(call => call.Name == "refund") is var made && made < refunds
+                ? Reply.ToolCall("refund", $$"""{"cents":{{made + 1}}}""")
+                : Reply.Text("Sent.")
+            : request.Tools is [var handoff]
+                ? Reply.ToolCall(handoff.Name)
+                : Reply.Text("A draft.");
+
+    private AIAgent Team(string builder, AgentContext context, IChatClient model)
+    {
+        var writer = new ChatClientAgent(model, "You write.", "writer");
+        var payer = new ChatClientAgent(model, "You pay.", "payer", "Pays.", [new ApprovalRequiredAIFunction(shop.RefundTool(context))]);
+        var workflow = builder switch
+        {
+            "handoff" => AgentWorkflowBuilder.CreateHandoffBuilderWith(writer).WithHandoff(writer, payer).Build(),
+            "concurrent" => AgentWorkflowBuilder.BuildConcurrent([writer, payer]),
+            "group chat" => AgentWorkflowBuilder
+                .CreateGroupChatBuilderWith(agents => new RoundRobinGroupChatManager(agents) { MaximumIterationCount = 2 })
+                .AddParticipants(writer, payer)
+                .Build(),
+            _ => AgentWorkflowBuilder.BuildSequential(writer, payer),
+        };
+        return workflow.AsAIAgent();
+    }
 
     private static AIAgent Refusing(IChatClient model) =>
         new ChatClientAgent(model).AsBuilder().Use((_, _, _, _, _) => throw new PermanentFailure("The draft breaks a rule.")).Build();

@@ -16,7 +16,13 @@ internal static class ChatRules
             .. ToolResults(body.Items("messages")),
             .. Images(body.Items("messages")),
             .. CallIds(body.Items("messages"), isMistral: headers.GetValueOrDefault("Host") == "api.mistral.ai"),
+            .. EmptyAnswers(headers.GetValueOrDefault("Host") == "api.mistral.ai" ? body.Items("messages") : []),
         ];
+
+    private static IEnumerable<Refusal> EmptyAnswers(JsonNode[] messages) =>
+        from message in messages
+        where message.Role() == "assistant" && string.IsNullOrWhiteSpace(message.Content()) && message.Items("tool_calls").Length == 0
+        select new Refusal("empty-answer", "Assistant message must have either content or tool_calls, but not none.");
 
     // https://github.com/vercel/ai/issues/5171, https://github.com/anomalyco/opencode/issues/1680
     private static IEnumerable<Refusal> CallIds(JsonNode[] messages, bool isMistral) =>

@@ -43,10 +43,8 @@ internal static class EventStream
         {
             var json = JsonSerializer.SerializeToNode(data)!;
             var name = format is WireFormat.OpenAIResponses or WireFormat.Anthropic ? $"event: {json.Type()}\n" : "";
-            await context.Response.WriteAsync(
-                format == WireFormat.Ollama ? $"{json.ToJsonString()}\n" : $"{name}data: {json.ToJsonString()}\n\n",
-                token
-            );
+            var text = reply.Rewrite(json.ToJsonString());
+            await context.Response.WriteAsync(format == WireFormat.Ollama ? $"{text}\n" : $"{name}data: {text}\n\n", token);
             await context.Response.Body.FlushAsync(token);
         }
     }

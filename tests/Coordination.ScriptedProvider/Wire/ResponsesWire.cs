@@ -16,6 +16,12 @@ internal sealed class ResponsesWire : IWire
 
     public string Path => "/responses";
 
+    public void Expire()
+    {
+        conversations.Clear();
+        storedItems.Clear();
+    }
+
     public ModelRequest Read(ModelRequest request, JsonObject body)
     {
         var items = Conversation(body);
