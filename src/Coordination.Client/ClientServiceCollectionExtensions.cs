@@ -79,10 +79,7 @@ public static class ClientServiceCollectionExtensions
             all.GetRequiredService<EndsHere>()
         )
         {
-            OutputCheck = new(
-                all.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance,
-                all.GetService<StrictChecks>() is not null
-            ),
+            Checks = ChecksOf(all),
         });
         services.TryAddSingleton<BodyStore>();
         services.TryAddSingleton<EffectClient>();
@@ -90,13 +87,20 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<StopStore>();
         services.TryAddSingleton<KnownStops>();
         services.TryAddSingleton<IMovedDeadlines>(all => all.GetRequiredService<KnownStops>());
-        services.TryAddSingleton<BallotClient>();
+        services.TryAddSingleton(all => new BallotClient(
+            all.GetRequiredService<IUnitOfWorkFactory>(),
+            all.GetRequiredService<EnvelopeFactory>(),
+            all.GetRequiredService<TimeProvider>()
+        )
+        {
+            Checks = ChecksOf(all),
+        });
         services.TryAddSingleton<BudgetClient>();
         services.TryAddSingleton<PriceClient>();
         services.TryAddSingleton<BackendAdmin>();
         services.TryAddSingleton<LockAdmin>();
-        services.AddScheduleStore().TryAddSingleton(all => new ScheduleClient(all.GetRequiredService<ScheduleStore>()));
-        services.TryAddSingleton(all => new RecordClient(all.GetRequiredService<IUnitOfWorkFactory>()));
+        services.AddScheduleStore().TryAddSingleton(all => new ScheduleClient(all.GetRequiredService<ScheduleStore>(), ChecksOf(all)));
+        services.TryAddSingleton(all => new RecordClient(all.GetRequiredService<IUnitOfWorkFactory>(), ChecksOf(all)));
         return services;
     }
 
@@ -107,4 +111,7 @@ public static class ClientServiceCollectionExtensions
         services.TryAddSingleton<ScheduleStore>();
         return services;
     }
+
+    private static ClientChecks ChecksOf(IServiceProvider services) =>
+        new(services.GetService<ILogger<RunClient>>() ?? NullLogger<RunClient>.Instance, services.GetService<StrictChecks>() is not null);
 }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 using Coordination.Contracts;
 using Coordination.Contracts.V1;
 using Coordination.Persistence;
@@ -26,6 +27,8 @@ public sealed class BallotClient
         queries = new BallotQueries(units);
     }
 
+    internal ClientChecks Checks { get; init; } = ClientChecks.Default;
+
     /// <summary>Stores the request. After the commit it is sent to the ballot service, which opens or rejects the ballot.</summary>
     /// <returns>The ballot's id.</returns>
     /// <exception cref="ArgumentException">The request breaks a rule that applies to every ballot, or is larger than 256 KB.</exception>
@@ -33,15 +36,23 @@ public sealed class BallotClient
     {
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(request);
+        JsonElement? subject = request.Subject is null
+            ? null
+            : StoredValue.Write(request.Subject, "The ballot's subject", Checks.WarnOrRefuse);
         return await CurrentStep.OnceAsync(
             $"ballot under '{request.Policy}'",
             (object?)request.BallotId ?? request,
-            id => SendOpeningAsync(request, id, cancellationToken),
+            id => SendOpeningAsync(request, subject, id, cancellationToken),
             cancellationToken
         );
     }
 
-    private async Task<Guid> SendOpeningAsync(BallotRequest request, Guid? recordedId, CancellationToken cancellationToken)
+    private async Task<Guid> SendOpeningAsync(
+        BallotRequest request,
+        JsonElement? subject,
+        Guid? recordedId,
+        CancellationToken cancellationToken
+    )
     {
         var message = new OpenBallot
         {
@@ -49,7 +60,7 @@ public sealed class BallotClient
             Policy = request.Policy,
             Tier = request.Tier,
             Question = request.Question,
-            Subject = request.Subject is { } subject ? WholeJson.Of(subject) : null,
+            Subject = subject,
             Options = request.Options,
             SafeOption = request.SafeOption,
             Domain = request.Domain,

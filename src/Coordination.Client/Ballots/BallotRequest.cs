@@ -53,5 +53,11 @@ public sealed record BallotRequest
     /// The arguments of the effect that follows. The decision authorizes the effect with exactly these arguments. Serialized by the agents' JSON rules.
     /// </param>
     public static BallotOption Option(string name, object? arguments = null) =>
-        new() { Name = name, Arguments = arguments is null ? null : WholeJson.Of(arguments) };
+        new()
+        {
+            Name = name,
+            Arguments = arguments is null
+                ? null
+                : StoredValue.Written(arguments, typeof(object), "An option's argument", () => WholeJson.Of(arguments)),
+        };
 }

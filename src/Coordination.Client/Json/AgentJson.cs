@@ -33,10 +33,20 @@ internal static class AgentJson
     /// <summary>For another agent's output, to which its team may add members.</summary>
     public static readonly JsonSerializerOptions Tolerant = new(Reading) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
+    /// <summary>Writes null also for a member that is not nullable.</summary>
+    public static readonly JsonSerializerOptions WithNulls = new(Options) { RespectNullableAnnotations = false };
+
+    /// <summary>For the result of a call. A foreign API may have left any member null, and the call has been made.</summary>
+    public static readonly JsonSerializerOptions Results = new(Tolerant)
+    {
+        RespectNullableAnnotations = false,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { MemberAccess.MakeSettable, AllowUnwritten } },
+    };
+
     /// <summary>Is told each value that the calling flow reads with <see cref="Tolerant"/>. Only a deployment check sets it.</summary>
     public static readonly AsyncLocal<Action<JsonElement, Type>?> TolerantReads = new();
 
-    /// <summary>Reads a value whole. If the type of a read-only member or a field cannot be read, those members stay unset.</summary>
+    /// <summary>Reads a value whole, and stacks in their order. If the type of a read-only member or a field cannot be read, those members stay unset.</summary>
     /// <param name="json">The value.</param>
     /// <param name="options"><see cref="Reading"/>, or a variant of it.</param>
     public static T? Read<T>(JsonElement json, JsonSerializerOptions options)
@@ -46,19 +56,36 @@ internal static class AgentJson
             TolerantReads.Value?.Invoke(json, typeof(T));
         }
 
+        return (T?)ReadAs(json, typeof(T), options);
+    }
+
+    /// <summary>The same for a check, of which <see cref="TolerantReads"/> is not told.</summary>
+    public static object? ReadAs(JsonElement json, Type type, JsonSerializerOptions options)
+    {
         try
         {
-            return json.Deserialize<T>(options);
+            return json.Deserialize(type, Whole.GetOrAdd(options, given => StackOrder.KeptBy(given, given.TypeInfoResolver!)));
         }
         catch (Exception error) when (error is NotSupportedException or InvalidOperationException)
         {
-            return json.Deserialize<T>(
-                PublicOnly.GetOrAdd(options, whole => new(whole) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() })
+            return json.Deserialize(
+                type,
+                PublicOnly.GetOrAdd(options, given => StackOrder.KeptBy(given, new DefaultJsonTypeInfoResolver()))
             );
         }
     }
 
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Whole = new();
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> PublicOnly = new();
+
+    /// <summary>A member that is not written while it is null cannot be required.</summary>
+    private static void AllowUnwritten(JsonTypeInfo contract)
+    {
+        foreach (var member in contract.Properties.Where(one => one is { IsRequired: true, ShouldSerialize: not null }))
+        {
+            member.IsRequired = false;
+        }
+    }
 
     public static JsonNode SchemaOf<T>() => Options.GetJsonSchemaAsNode(typeof(T));
 }

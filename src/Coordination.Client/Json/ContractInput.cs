@@ -14,21 +14,9 @@ internal static class ContractInput
     private static readonly JsonSerializerOptions WithoutDefaults = Omitting(IsDeclaredDefault);
 
     /// <summary>Returns the shortest form from which the agent reads the same value. A null property with an initializer, for example, must be written.</summary>
-    /// <exception cref="ArgumentException">The agent would not receive a member, such as one of a derived type.</exception>
     public static JsonElement Of(object? value, Type type)
     {
         var whole = WholeJson.Of(value, type);
-        if (
-            OmittedMembers.Of(value, type, withUnreadable: true).Find(member => member is { IsReadable: false, Value: not null }) is
-            { } lost
-        )
-        {
-            throw new ArgumentException(
-                $"The agent would not receive '/{string.Join('/', [.. lost.Owner, lost.Name])}' of its input. Make the member public, list its type with [JsonDerivedType], or mark it [JsonIgnore].",
-                nameof(value)
-            );
-        }
-
         foreach (var options in (JsonSerializerOptions[])[WithoutUnset, WithoutDefaults])
         {
             var shorter = WholeJson.Of(value, type, options);
@@ -54,6 +42,7 @@ internal static class ContractInput
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
     /// <summary>Whether the type reads the shorter JSON as the value whose JSON is <paramref name="whole"/>.</summary>
+    /// <remarks>It reads without <see cref="StackOrder"/>, as earlier releases did, because plans' hashes and turns' ids depend on its answer.</remarks>
     public static bool IsReadAs(JsonElement shorter, JsonElement whole, Type type)
     {
         try

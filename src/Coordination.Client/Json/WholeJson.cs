@@ -13,12 +13,14 @@ internal static class WholeJson
     public static JsonElement Of(object? value, Type type, JsonSerializerOptions? options = null) =>
         Of(value, type, identifies: false, [], options);
 
-    public static byte[] BytesOf<T>(T value)
+    /// <summary>The same as bytes. With <paramref name="allowsNulls"/>, a member that is not nullable may be null.</summary>
+    public static byte[] BytesOf(object? value, Type type, bool allowsNulls = false)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, AgentJson.Options);
-        return OmittedMembers.Of(value, typeof(T), withUnreadable: false).Count == 0
+        var options = allowsNulls ? AgentJson.WithNulls : AgentJson.Options;
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, type, options);
+        return OmittedMembers.Of(value, type, withUnreadable: false).Count == 0
             ? bytes
-            : JsonSerializer.SerializeToUtf8Bytes(Of(value), AgentJson.Options);
+            : JsonSerializer.SerializeToUtf8Bytes(Of(value, type, options), AgentJson.Options);
     }
 
     /// <summary>Returns the value with everything that tells it from another. It is for arguments, which are never read back.</summary>
@@ -40,7 +42,10 @@ internal static class WholeJson
             )
         )
         {
-            if (member.Owner.Aggregate(root, Child) is JsonObject owner && TryWrite(member, identifies, outer) is { } content)
+            if (
+                member.Owner.Aggregate(root, Child) is JsonObject owner
+                && TryWrite(member, identifies, outer, options == AgentJson.WithNulls) is { } content
+            )
             {
                 owner[member.Name] = JsonSerializer.SerializeToNode(content);
             }
@@ -50,12 +55,12 @@ internal static class WholeJson
     }
 
     /// <summary>Returns null for a member that is no data, such as a stream or a task.</summary>
-    private static JsonElement? TryWrite(OmittedMember member, bool identifies, object?[] enclosing)
+    private static JsonElement? TryWrite(OmittedMember member, bool identifies, object?[] enclosing, bool allowsNulls)
     {
         try
         {
             return enclosing.Length < AgentJson.Options.MaxDepth && member.Value is not Task
-                ? Of(member.Value, member.Type, identifies, enclosing)
+                ? Of(member.Value, member.Type, identifies, enclosing, allowsNulls ? AgentJson.WithNulls : null)
                 : null;
         }
         catch (Exception error) when (error is NotSupportedException or InvalidOperationException or JsonException)

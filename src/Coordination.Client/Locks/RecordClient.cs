@@ -13,8 +13,10 @@ public sealed class RecordClient
     private static readonly string ThisProgram = Assembly.GetEntryAssembly()?.GetName().Name ?? "client";
     private readonly IUnitOfWorkFactory units;
     private readonly RecordStore store;
+    private readonly ClientChecks checks;
 
-    internal RecordClient(IUnitOfWorkFactory units) => (this.units, store) = (units, RecordStore.Of(units.Dialect));
+    internal RecordClient(IUnitOfWorkFactory units, ClientChecks checks) =>
+        (this.units, this.checks, store) = (units, checks, RecordStore.Of(units.Dialect));
 
     /// <summary>Returns the current version of a record, or null if it has never been written. It takes no lock and waits for none.</summary>
     /// <param name="name">The record's name.</param>
@@ -74,8 +76,9 @@ public sealed class RecordClient
     )
     {
         await CallerContext.Leave();
+        var json = StoredValue.Write(value, "The record's value", checks.WarnOrRefuse);
         await using var work = units.Create();
-        var version = await PutAsync(work, name, WholeJson.Of(value), ifVersion, tenant, ThisProgram, cancellationToken);
+        var version = await PutAsync(work, name, json, ifVersion, tenant, ThisProgram, cancellationToken);
         await work.CommitAsync(cancellationToken);
         return version;
     }

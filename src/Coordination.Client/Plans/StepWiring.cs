@@ -7,7 +7,9 @@ namespace Coordination.Client;
 
 /// <summary>Splits an expression that builds a step's input into the plan's <c>input</c> and <c>inputFrom</c>.</summary>
 /// <param name="plan">The builder whose steps the expression may use.</param>
-internal sealed class StepWiring(object plan)
+/// <param name="stepId">The step.</param>
+/// <param name="onLoss">Is told of a known member that would not come back equal.</param>
+internal sealed class StepWiring(object plan, string stepId, Action<string> onLoss)
 {
     public Dictionary<string, JsonElement> Input { get; } = new(StringComparer.Ordinal);
 
@@ -16,9 +18,9 @@ internal sealed class StepWiring(object plan)
     public Dictionary<string, string> InputFrom { get; } = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">A plan cannot express the expression.</exception>
-    public static StepWiring Of(string stepId, LambdaExpression input, object plan)
+    public static StepWiring Of(string stepId, LambdaExpression input, object plan, Action<string> onLoss)
     {
-        var wiring = new StepWiring(plan);
+        var wiring = new StepWiring(plan, stepId, onLoss);
         try
         {
             wiring.Split(input.Body, OutputPath.ContractOf(input.ReturnType));
@@ -116,7 +118,7 @@ internal sealed class StepWiring(object plan)
             var converted = member.CustomConverter is { } converter
                 ? JsonSerializer.SerializeToElement(value, member.PropertyType, With(converter))
                 : (JsonElement?)null;
-            WholeInput[member.Name] = converted ?? WholeJson.Of(value, member.PropertyType);
+            WholeInput[member.Name] = converted ?? StoredValue.WriteInput(value, member.PropertyType, stepId, onLoss, member.Name);
             if (!ContractInput.IsDeclaredDefault(member, value))
             {
                 Input[member.Name] = converted ?? ContractInput.Of(value, member.PropertyType);

@@ -61,9 +61,10 @@ public sealed partial class AgentConversation<TInput, TOutput>
         await CallerContext.Leave();
         ConversationRules.CheckName(messageId, nameof(messageId));
         SubmitRules.CheckTurn(options, identity.Tenant);
+        var plan = PlanBuilder.OneStep(contract, input, configure);
         var json = WholeJson.Of(input).GetRawText();
         ConversationRules.CheckInput(json);
-        var plan = PlanBuilder.OneStep(contract, input, configure);
+        PlanBuilder.ReportLosses(plan, runs.Checks.WarnOrRefuse);
         plan = plan with { Steps = [plan.Steps[0] with { Contract = TurnContract.Mark(plan.Steps[0].Contract!) }] };
         var turn = new NewTurn(
             identity,
@@ -164,7 +165,7 @@ public sealed partial class AgentConversation<TInput, TOutput>
                 Status = turn.Status,
                 Input = AgentJson.Read<TInput>(JsonElement.Parse(turn.Input), AgentJson.Tolerant)!,
                 Reply = turn.Reply is null ? default : AgentJson.Read<TOutput>(JsonElement.Parse(turn.Reply), AgentJson.Tolerant),
-                Warning = turn.Reply is null ? null : runs.OutputCheck.Apply(turn.RunId, JsonElement.Parse(turn.Reply), typeof(TOutput)),
+                Warning = turn.Reply is null ? null : runs.Checks.Output(turn.RunId, JsonElement.Parse(turn.Reply), typeof(TOutput)),
                 SentAt = turn.SentAt,
                 EndedAt = turn.EndedAt,
             };

@@ -29,7 +29,8 @@ public sealed partial class PlanBuilder
     )
     {
         ArgumentNullException.ThrowIfNull(input);
-        return Add(id, agent, ContractInput.Of(input, typeof(TInput)), WholeJson.Of(input), inputFrom: null, options);
+        var whole = StoredValue.WriteInput(input, typeof(TInput), id, LossAt(steps.Count));
+        return Add(id, agent, ContractInput.Of(input, typeof(TInput)), whole, inputFrom: null, options);
     }
 
     /// <summary>Adds a step whose input uses the outputs of earlier steps, and that therefore waits for them.</summary>
@@ -55,7 +56,7 @@ public sealed partial class PlanBuilder
             return AddStep(id, agent, (TInput)OutputPath.ValueOf(input.Body)!, options);
         }
 
-        var wiring = StepWiring.Of(id, input, this);
+        var wiring = StepWiring.Of(id, input, this, LossAt(steps.Count));
         return Add(id, agent, wiring.Input, WholeJson.Of(wiring.WholeInput), wiring.InputFrom, options);
     }
 #pragma warning restore RS0026

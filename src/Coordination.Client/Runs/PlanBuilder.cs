@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Contracts.V1;
 
 namespace Coordination.Workers;
@@ -110,14 +109,18 @@ public sealed partial class PlanBuilder
                 Id = id,
                 AgentType = agent,
                 Contract = contract,
-                Input = Json(input),
+                Input = Json(input, $"The input of step '{id}'", steps.Count),
                 InputFrom = inputFrom,
                 DependsOn = dependencies.Count == 0 ? null : dependencies,
                 TimeoutMs = Milliseconds(timeout),
                 Retry = retry,
                 Compensation = compensateWith is null
                     ? null
-                    : new CompensationPlan { AgentType = compensateWith, Input = Json(compensationInput) },
+                    : new CompensationPlan
+                    {
+                        AgentType = compensateWith,
+                        Input = Json(compensationInput, CompensationInput(id), steps.Count),
+                    },
                 Pivot = pivot ? true : null,
                 Optional = optional ? true : null,
                 Agents = agents,
@@ -144,7 +147,7 @@ public sealed partial class PlanBuilder
                     Compensation = new CompensationPlan
                     {
                         AgentType = agent,
-                        Input = Json(input),
+                        Input = Json(input, CompensationInput(step.Id), steps.Count - 1),
                         TimeoutMs = Milliseconds(timeout),
                         Retry = retry,
                     },
@@ -204,7 +207,7 @@ public sealed partial class PlanBuilder
         new()
         {
             Name = name,
-            Steps = [.. steps.Select(WithNeededDefaults)],
+            Steps = [.. steps.Select(WithNeededDefaults).Select(WithLosses)],
             DeadlineMs = Milliseconds(deadline),
             InheritDeadline = wholeInputs.Count > 0 && deadline is null ? true : null,
             Calls = calls,
@@ -215,8 +218,6 @@ public sealed partial class PlanBuilder
 
     /// <summary>As <see cref="Build"/>.</summary>
     public static implicit operator RunPlan(PlanBuilder builder) => builder.Build();
-
-    private static JsonElement? Json(object? value) => value is null ? null : WholeJson.Of(value);
 
     private static long? Milliseconds(TimeSpan? time) => time is { } t ? (long)t.TotalMilliseconds : null;
 }

@@ -5,7 +5,7 @@ namespace Coordination.Workers;
 // Runs that are submitted by a contract.
 public sealed partial class RunClient
 {
-    internal OutputCheck OutputCheck { get; init; } = OutputCheck.Default;
+    internal ClientChecks Checks { get; init; } = ClientChecks.Default;
 
 #pragma warning disable RS0026 // The first parameter is required, and no other overload accepts its type.
     /// <summary>Submits a run of one step, as <see cref="SubmitAsync(Contracts.V1.RunPlan, SubmitOptions, CancellationToken)"/> does.</summary>

@@ -31,7 +31,7 @@ public sealed partial class RunClient
     {
         await CallerContext.Leave();
         MessageRules.CheckName(name);
-        var json = MessageRules.JsonOf(payload);
+        var json = MessageRules.JsonOf(StoredValue.Write(payload, $"The payload of the message '{name}'", Checks.WarnOrRefuse));
         return await CurrentStep.OnceAsync(
             $"sending of the message '{name}'",
             new

@@ -48,6 +48,7 @@ public sealed partial class RunClient
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
         SubmitRules.Check(options);
+        PlanBuilder.ReportLosses(plan, Checks.WarnOrRefuse);
         var key = options?.IdempotencyKey;
         // Journals have the hash of these arguments, so a submission without a key keeps their shape.
         var request = new
@@ -119,6 +120,7 @@ public sealed partial class RunClient
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(connection);
         ArgumentNullException.ThrowIfNull(plan);
+        PlanBuilder.ReportLosses(plan, Checks.WarnOrRefuse);
         return await submissions.SubmitInAsync(connection, plan, options, cancellationToken);
     }
 
@@ -232,7 +234,11 @@ public sealed partial class RunClient
         var rerun = LightRerun.Of(
             source.JoinedRunId ?? runId,
             fromStep,
-            options?.Outputs?.ToDictionary(output => output.Key, output => WholeJson.Of(output.Value), StringComparer.Ordinal),
+            options?.Outputs?.ToDictionary(
+                output => output.Key,
+                output => StoredValue.Write(output.Value, $"The output of step '{output.Key}'", Checks.WarnOrRefuse),
+                StringComparer.Ordinal
+            ),
             options?.AllowRepeatedEffects is true,
             options?.RequestedBy ?? RunSubmissions.ThisProgram
         );
@@ -279,13 +285,11 @@ public sealed partial class RunClient
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(questionId);
         ArgumentNullException.ThrowIfNull(answer);
+        var json = StoredValue.Write(answer, "The answer", Checks.WarnOrRefuse);
         await PeopleRight.RequireAsync(units, cancellationToken);
         runId = await JoinedRuns.ResolveAsync(units, runId, cancellationToken);
         var asked = await queries.AskedAsync([runId], cancellationToken);
-        if (
-            asked.GetValueOrDefault((runId, stepId, questionId)) is { } question
-            && AnswerCheck.Mismatch(question, RunCommands.JsonOf(answer)) is { } mismatch
-        )
+        if (asked.GetValueOrDefault((runId, stepId, questionId)) is { } question && AnswerCheck.Mismatch(question, json) is { } mismatch)
         {
             throw new ArgumentException($"The answer does not fit question '{questionId}', which stays open. {mismatch}", nameof(answer));
         }
@@ -313,7 +317,7 @@ public sealed partial class RunClient
 
     /// <summary>Returns the run's current state, or null if the run is not known yet.</summary>
     public Task<RunInfo?> GetAsync(Guid runId, CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(async () => (await results.FindAsync(runId, cancellationToken))?.ReadBy(OutputCheck));
+        CallerContext.Leave(async () => (await results.FindAsync(runId, cancellationToken))?.ReadBy(Checks));
 
     /// <summary>
     /// Returns the agent types that have registered, whether or not a worker is running now. A plan that names another type is rejected, so a program that starts
@@ -325,7 +329,7 @@ public sealed partial class RunClient
     /// <summary>Waits until the run is terminal. The end is detected within a few hundredths of a second.</summary>
     /// <exception cref="TimeoutException">The timeout elapsed, or the run cannot start because its submission is a dead letter. The message gives its state.</exception>
     public Task<RunInfo> WaitAsync(Guid runId, TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(async () => (await results.WaitAsync(runId, timeout, cancellationToken)).ReadBy(OutputCheck));
+        CallerContext.Leave(async () => (await results.WaitAsync(runId, timeout, cancellationToken)).ReadBy(Checks));
 
     /// <summary>Submits a run, and executes a statement in the same commit.</summary>
     internal Task<Guid> SubmitWithAsync(RunPlan plan, SubmitOptions options, Statement alongside, CancellationToken cancellationToken) =>

@@ -146,7 +146,7 @@ internal sealed class RunCommands(IUnitOfWorkFactory units, EnvelopeFactory enve
     }
 
     /// <summary>Serializes an answer as the agent will get it.</summary>
-    public static JsonElement JsonOf(object answer) => WholeJson.Of(answer);
+    private static JsonElement JsonOf(object answer) => WholeJson.Of(answer);
 
     private Envelope About(Guid runId, string tenant) => envelopes.Root(runId, tenant) with { RunId = runId };
 }

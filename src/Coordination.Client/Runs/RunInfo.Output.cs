@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Workers;
 
 // Typed access to the outputs.
 public sealed partial record RunInfo
 {
-    private OutputReader Reader { get; init; } = new(OutputCheck.Default, Step: null);
+    [JsonIgnore]
+    private OutputReader Reader { get; init; } = new(ClientChecks.Default, Step: null);
 
     /// <summary>Returns the output of a final step, which is one that no other step depends on.</summary>
     /// <exception cref="InvalidOperationException"><see cref="Outputs"/> lacks the step, or its output is not a <typeparamref name="T"/>.</exception>
@@ -50,7 +52,7 @@ public sealed partial record RunInfo
             );
         }
 
-        if (Reader.Check.Apply(RunId, output, typeof(T), Reader.Step) is { } notice)
+        if (Reader.Check.Output(RunId, output, typeof(T), Reader.Step) is { } notice)
         {
             Reader.Notices.Enqueue($"{stepId}: {notice}");
         }
@@ -59,7 +61,7 @@ public sealed partial record RunInfo
     }
 
     /// <summary>Returns a copy whose typed reads are reported to the given client or step.</summary>
-    internal RunInfo ReadBy(OutputCheck check, Action<string>? step = null) => this with { Reader = new(check, step) };
+    internal RunInfo ReadBy(ClientChecks check, Action<string>? step = null) => this with { Reader = new(check, step) };
 
     internal T OnlyOutput<T>() =>
         Outputs.Count == 1
@@ -70,7 +72,7 @@ public sealed partial record RunInfo
         Reader.Notices.IsEmpty ? missing : [.. missing.Union(Reader.Notices, StringComparer.Ordinal)];
 
     /// <summary>Who reads the outputs. That is no part of the run's value, so all readers are equal.</summary>
-    private sealed record OutputReader(OutputCheck Check, Action<string>? Step)
+    private sealed record OutputReader(ClientChecks Check, Action<string>? Step)
     {
         public ConcurrentQueue<string> Notices => LazyInitializer.EnsureInitialized(ref field!);
 

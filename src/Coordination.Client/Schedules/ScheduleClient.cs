@@ -9,8 +9,9 @@ namespace Coordination.Workers;
 public sealed class ScheduleClient
 {
     private readonly ScheduleStore store;
+    private readonly ClientChecks checks;
 
-    internal ScheduleClient(ScheduleStore store) => this.store = store;
+    internal ScheduleClient(ScheduleStore store, ClientChecks checks) => (this.store, this.checks) = (store, checks);
 
     /// <summary>
     /// Adds a schedule, or replaces its plan and options. Putting the same schedule again changes nothing, and a paused schedule stays paused, so an application can
@@ -32,6 +33,7 @@ public sealed class ScheduleClient
         await CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(options);
+        PlanBuilder.ReportLosses(plan, checks.WarnOrRefuse);
         var schedule = Schedule.Define(name, plan, options);
         try
         {

@@ -54,7 +54,7 @@ public static class McpAgentContextExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentOutOfRangeException.ThrowIfNegative(repetition);
         var pin = Find(server, tool);
-        var json = WholeJson.Of(arguments ?? new object());
+        var json = StoredValue.Write(arguments ?? new object(), $"The input of the tool '{tool}'", context.WarnOrRefuse);
         if (json.ValueKind != JsonValueKind.Object)
         {
             throw new ArgumentException($"The arguments of '{tool}' must be an object.", nameof(arguments));

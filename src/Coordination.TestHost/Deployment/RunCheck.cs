@@ -121,7 +121,7 @@ internal sealed class RunCheck(StepPredictor predictor, RunRecording run)
         [
             .. step
                 .Journal.Where(line => line is { Kind: JournalKind.Outcome, Result: not null } && keys.Contains(line.Key))
-                .Where(line => ResultLoss.In(line.Detail) is null)
+                .Where(line => !ResultSerializer.IsDivergent(line.Detail))
                 .Select(line => JsonElement.Parse(line.Result!)),
         ];
     }

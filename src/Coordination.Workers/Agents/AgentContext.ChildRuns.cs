@@ -29,6 +29,7 @@ public abstract partial class AgentContext
             throw new ArgumentException("A child run's name must be 1 to 100 printable ASCII characters without spaces.", nameof(name));
         }
 
+        PlanBuilder.ReportLosses(plan, WarnOrRefuse);
         if (SessionIfAny is { } session)
         {
             session.Legacy?.Values.Calling(Digest.Of(name));
@@ -120,7 +121,7 @@ public abstract partial class AgentContext
         {
             var run = await StartAsync(name, plan, call.Token);
             call.At = run.EndedAt;
-            return run.ReadBy(OutputCheck.Default, Session.WarnOrRefuse);
+            return run.ReadBy(ClientChecks.Default, Session.WarnOrRefuse);
         }
         catch (RunFailure failure)
         {

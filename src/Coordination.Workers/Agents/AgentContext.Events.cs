@@ -17,11 +17,18 @@ public abstract partial class AgentContext
     /// </summary>
     /// <param name="message">A class or record in a namespace. A step may emit 20 events with 32 KB in all.</param>
     /// <exception cref="PermanentFailure">The type cannot be an event, JSON would lose a member, a limit is exceeded, or the caller is a compensation or a vote.</exception>
+    /// <exception cref="ArgumentException">The message cannot be written as JSON.</exception>
     public void Emit<T>(T message)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(message);
-        var emitted = new StepEvent { Type = DomainEvents.TypeNameOf(message.GetType()), Message = DomainEvents.Write(message) };
+        var json = StoredValue.Written(
+            message,
+            message.GetType(),
+            $"The event {message.GetType().Name}",
+            () => DomainEvents.Write(message)
+        );
+        var emitted = new StepEvent { Type = DomainEvents.TypeNameOf(message.GetType()), Message = json };
         var fault =
             !MayEmit ? "a compensation or a vote has no result to publish it with"
             : !EventRules.IsType(emitted.Type) || DomainEvents.IsRenamed(message.GetType())
@@ -52,9 +59,23 @@ public abstract partial class AgentContext
             ? session.Scheduler.Events(key => session.Find(key)?.Status == EffectStatus.Succeeded)
             : [.. inlineEvents];
 
-    /// <summary>Names a member that a consumer with the same type would not get.</summary>
-    private static string? LossIn(object message, StepEvent emitted) =>
-        ResultLoss.Between(message, () => DomainEvents.Read(emitted.Message, message.GetType())) is { } loss
-            ? $"MassTransit's JSON does not restore its member {loss.Pointer}; make that a public property of a concrete type, with a public setter or a constructor parameter"
-            : null;
+    /// <summary>Names a member that a consumer with the same type would not get. Of any other loss it warns, because the consumer may have a type of its own.</summary>
+    private string? LossIn(object message, StepEvent emitted)
+    {
+        var loss = ValueLoss.Between(message, () => DomainEvents.Read(emitted.Message, message.GetType()));
+        if (loss is null)
+        {
+            return null;
+        }
+
+        var fault =
+            $"MassTransit's JSON does not restore {loss.Phrase}; make that a public property of a concrete type, with a public setter or a constructor parameter";
+        if (loss.Kind == LossKind.Changed)
+        {
+            return fault;
+        }
+
+        WarnOrRefuse($"The event {message.GetType().Name} would not arrive equal: {fault}.");
+        return null;
+    }
 }

@@ -21,6 +21,7 @@ public abstract partial class AgentContext
     {
         ArgumentNullException.ThrowIfNull(name);
         SharedRecords.Scheduler = SessionIfAny?.Scheduler;
+        SharedRecords.WarnOrRefuse = WarnOrRefuse;
         return new SharedRecord<T>(name, RecordsOf(name));
     }
 

@@ -43,7 +43,7 @@ public abstract partial class AgentContext
     {
         ArgumentNullException.ThrowIfNull(question);
         CheckQuestion(questionId, question.Text);
-        var terms = QuestionTerms.Of(question);
+        var terms = QuestionTerms.Of(question, WarnOrRefuse);
         if (question.Reminder is not { } reminder)
         {
             return AskAsync(cancellationToken);

@@ -31,6 +31,7 @@ public abstract partial class AgentContext
         ArgumentNullException.ThrowIfNull(question);
         // Two names of one value are one option; otherwise they would split the votes.
         string[] options = [.. Enum.GetValues<T>().Distinct().Select(value => value.ToString())];
+        _ = StoredValue.Write(subject, "The vote's subject", WarnOrRefuse);
         var plan = VotePlan.Of(AgentType, policy, question, subject, options);
         var identity = new
         {

@@ -186,6 +186,20 @@ public abstract partial class AgentContext
     /// <summary>An inline agent has no session, and can still ask a question.</summary>
     internal virtual EffectSession? SessionIfAny => Effects;
 
+    /// <summary>As <see cref="EffectSession.WarnOrRefuse"/>. An inline agent has no journal, so its run is not marked.</summary>
+    internal void WarnOrRefuse(string problem)
+    {
+        if (SessionIfAny is { } session)
+        {
+            session.WarnOrRefuse(problem);
+        }
+        else
+        {
+            var isStrict = ServicesIfAny?.GetService(typeof(StrictChecks)) is not null;
+            Logger.CheckFailed(isStrict ? throw new PermanentFailure(problem, Contracts.ReasonCode.ContractInvalid) : problem);
+        }
+    }
+
     internal Suspension Suspension =>
         SessionIfAny?.Suspension ?? LazyInitializer.EnsureInitialized(ref field, () => new Suspension(TimeProvider.System));
 

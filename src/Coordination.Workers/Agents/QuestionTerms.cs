@@ -17,15 +17,17 @@ internal sealed record QuestionTerms(TimeSpan? OpenFor = null)
     private string? SubjectHash { get; init; }
 
     /// <exception cref="ArgumentException">A member of the question is invalid.</exception>
-    public static QuestionTerms Of<T>(PersonQuestion<T> question) =>
+    public static QuestionTerms Of<T>(PersonQuestion<T> question, Action<string> warnOrRefuse) =>
         FaultOf(question) is { } fault
             ? throw new ArgumentException(fault, nameof(question))
             : new(question.Default?.After)
             {
-                Subject = question.Subject is null ? null : WholeJson.Of(question.Subject),
+                Subject = question.Subject is null ? null : StoredValue.Write(question.Subject, "The question's subject", warnOrRefuse),
                 SubjectHash = question.Subject is null ? null : ArgumentHash.Of(question.Subject),
                 Assignee = question.Assignee,
-                DefaultAnswer = question.Default is { } fallback ? WholeJson.Of(fallback.Answer) : null,
+                DefaultAnswer = question.Default is { } fallback
+                    ? StoredValue.Write(fallback.Answer, "The question's default answer", warnOrRefuse)
+                    : null,
             };
 
     /// <summary>Returns everything that an answer covers.</summary>

@@ -35,18 +35,24 @@ public sealed class SharedRecord<T>
     /// <typeparamref name="T"/> does not declare are kept, so agents can share a record without sharing a type.
     /// </summary>
     /// <param name="value">The new value. Null clears the record.</param>
-    /// <exception cref="PermanentFailure">The step's records would exceed 32 KB of JSON. The record keeps its value.</exception>
-    public void Set(T? value) =>
+    /// <exception cref="PermanentFailure">
+    /// The step's records would exceed 32 KB of JSON or, under strict checks, the value would not come back equal. The record keeps its value.
+    /// </exception>
+    /// <exception cref="ArgumentException">The value cannot be written as JSON.</exception>
+    public void Set(T? value)
+    {
+        var json = StoredValue.Write(value, $"The stored {typeof(T).Name}", records.WarnOrRefuse);
         records.Change(
             Name,
             value,
             before =>
             {
-                var node = JsonSerializer.SerializeToNode(WholeJson.Of(value));
+                var node = JsonSerializer.SerializeToNode(json);
                 KeepUnknownMembers(node, before, typeof(T));
                 return JsonSerializer.SerializeToElement(node, AgentJson.Options);
             }
         );
+    }
 
     private static void KeepUnknownMembers(JsonNode? node, JsonElement? before, Type type)
     {

@@ -16,6 +16,13 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     /// <summary>Null for an inline agent. The history has every read and change, so code that a replay skips keeps its changes.</summary>
     public StepScheduler? Scheduler { get; set; }
 
+    /// <summary>Gets the description of a value that would not come back equal.</summary>
+    public Action<string> WarnOrRefuse
+    {
+        get => field ?? Scheduler!.Settings.WarnOrRefuse;
+        set;
+    }
+
     private Lock Gate => Scheduler?.Gate ?? gate;
 
     /// <summary>The changes for the reply; null if the step has no records.</summary>

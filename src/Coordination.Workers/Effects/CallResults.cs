@@ -4,7 +4,7 @@ using Coordination.Contracts;
 
 namespace Coordination.Workers;
 
-/// <summary>Gives the agent the recorded form of a call's result, so that a replay gets the same value. A result with a <see cref="ResultLoss"/> is the exception.</summary>
+/// <summary>Gives the agent the recorded form of a call's result, so that a replay gets the same value. A result with a divergent <see cref="ValueLoss"/> is the exception.</summary>
 internal sealed class CallResults(SessionSettings settings, StepJournal journal)
 {
     /// <summary>The results of this execution's calls that the journal cannot restore, by key.</summary>
@@ -13,7 +13,7 @@ internal sealed class CallResults(SessionSettings settings, StepJournal journal)
     /// <summary>Notes the result of a call whose outcome has been recorded.</summary>
     public void Returned<T>(EffectIntent intent, JournalRecord outcome, T result)
     {
-        if (ResultLoss.In(outcome.Detail) is not null)
+        if (ResultSerializer.IsDivergent(outcome.Detail))
         {
             originals[intent.Key] = result;
         }
@@ -34,24 +34,42 @@ internal sealed class CallResults(SessionSettings settings, StepJournal journal)
         }
 
         var json = JsonSerializer.Deserialize<JsonElement>(result);
-        var restored =
-            typeof(T) == typeof(JsonElement) ? (T)(object)json
-            : json.ValueKind == JsonValueKind.Null ? default!
-            : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Tolerant, out var value, out var problem) ? value!
-            : throw problem!;
-        return ResultLoss.In(state.Detail) is { } loss ? Despite(loss, intent, json, restored) : restored;
-    }
-
-    /// <summary>The agent may never use the member, so only strict replay refuses the result at once.</summary>
-    private T Despite<T>(ResultLoss loss, EffectIntent intent, JsonElement recorded, T restored)
-    {
-        var isFirst = originals.TryGetValue(intent.Key, out var original);
-        if (isFirst ? settings.StrictReplay : loss.Persists(recorded, restored))
+        var loss = ResultSerializer.LossIn(state.Detail, typeof(T));
+        T restored;
+        try
         {
-            throw loss.ToFailure(intent.Tool.Id);
+            restored =
+                typeof(T) == typeof(JsonElement) ? (T)(object)json
+                : json.ValueKind == JsonValueKind.Null ? default!
+                : AgentValue.TryRead<T>(json, $"effects.{intent.Tool.Name}", ReadRules.Results, out var value, out var problem) ? value!
+                : throw problem!;
+        }
+        catch (Exception error) when (loss is not null && error is NotSupportedException or InvalidOperationException)
+        {
+            throw new PermanentFailure(Describe(loss, intent), ReasonCode.ContractInvalid);
         }
 
-        journal.Scheduler.Settings.ReportDivergence(loss.Describe(intent.Tool.Id));
+        if (loss is { Kind: LossKind.Unequal })
+        {
+            journal.Scheduler.Settings.WarnOrRefuse(Describe(loss, intent));
+        }
+
+        return loss is { Kind: LossKind.Changed } ? Despite(loss, intent, json, restored) : restored;
+    }
+
+    private static string Describe(ValueLoss loss, EffectIntent intent) =>
+        $"The journal cannot restore {(loss.Pointer.Length == 0 ? "" : $"the member {loss.Member} of ")}the result of {intent.Tool.Id}. {ValueLoss.Remedy}";
+
+    /// <summary>The agent may never use the member, so only strict replay and strict checks refuse the result at once.</summary>
+    private T Despite<T>(ValueLoss loss, EffectIntent intent, JsonElement recorded, T restored)
+    {
+        var isFirst = originals.TryGetValue(intent.Key, out var original);
+        if (isFirst ? settings.StrictReplay || settings.StrictChecks : loss.Persists(recorded, restored))
+        {
+            throw new PermanentFailure(Describe(loss, intent), ReasonCode.ContractInvalid);
+        }
+
+        journal.Scheduler.Settings.ReportDivergence(Describe(loss, intent));
         return original is T whole ? whole : restored;
     }
 }

@@ -29,9 +29,10 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, Ch
         // An async method would hide the request from the caller's flow.
         try
         {
-            return history?.KeepAsync(name, RecordOf(name, value)) ?? AppendAsync(name, RecordOf(name, value));
+            var record = RecordOf(name, value);
+            return history?.KeepAsync(name, record) ?? AppendAsync(name, record);
         }
-        catch (ArgumentException refused)
+        catch (Exception refused) when (refused is ArgumentException or PermanentFailure)
         {
             return Task.FromException(refused);
         }
@@ -56,7 +57,7 @@ internal sealed class Checkpoints(EffectSession session, StepJournal journal, Ch
             throw new ArgumentException($"The name of a recorded value must be 1 to {MostName} characters.", nameof(name));
         }
 
-        var json = WholeJson.BytesOf(value);
+        var json = StoredValue.WriteBytes(value, $"The {typeof(T).Name} of a checkpoint", session.WarnOrRefuse);
         if (json.Length > MostBytes)
         {
             throw new ArgumentException(

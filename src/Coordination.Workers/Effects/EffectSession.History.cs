@@ -207,6 +207,7 @@ internal sealed partial class EffectSession : IStepCommands
                 PatienceEndsAt = settings.HalfOfTimeout,
                 Stop = settings.Stop,
                 ReportDivergence = ReportDivergence,
+                WarnOrRefuse = WarnOrRefuse,
                 MayHaveActed = request =>
                     request.Kind is not (RequestKind.Effect or RequestKind.Read)
                     || Find(request.Key!) is { Status: not (EffectStatus.Failed or EffectStatus.Retryable or EffectStatus.NotDone) },

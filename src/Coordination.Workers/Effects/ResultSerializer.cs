@@ -1,20 +1,28 @@
+using System.Text.Json.Serialization.Metadata;
+
 namespace Coordination.Workers;
 
-/// <summary>Serializes an effect's result for the journal.</summary>
+/// <summary>Serializes an effect's result for the journal, and notes its <see cref="ValueLoss"/> in the outcome's detail.</summary>
 internal static class ResultSerializer
 {
+    /// <summary>For a loss that the JSON shows. The first execution gets the original, so a replay may differ from it.</summary>
+    private const string Divergent = "JSON does not restore ";
+
+    /// <summary>For any other loss. Every execution gets the copy.</summary>
+    private const string Unequal = "JSON changes ";
+
     /// <summary>Adds the result to the outcome. The effect happened, so a result that cannot be stored must not make it look failed.</summary>
     public static JournalRecord Keep<T>(JournalRecord record, T result, CallNotes<T>? notes)
     {
         try
         {
             record = notes?.Note(result, record) ?? record;
-            var bytes = WholeJson.BytesOf(result);
+            var bytes = WholeJson.BytesOf(result, typeof(T), allowsNulls: true);
             return bytes.Length <= BodyLimits.Most
                 ? record with
                 {
                     Result = bytes,
-                    Detail = ResultLoss.Of(result, bytes)?.Detail ?? record.Detail,
+                    Detail = DetailOf(result, typeof(T), bytes) ?? record.Detail,
                 }
                 : record with
                 {
@@ -23,7 +31,32 @@ internal static class ResultSerializer
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            return record with { Detail = $"a {typeof(T).Name} cannot be written as JSON{UnwritableMember.Clause(result)}" };
+            var clause = FaultyMember.Clause(result, typeof(T), allowsNulls: true);
+            return record with { Detail = $"a {typeof(T).Name} cannot be written as JSON{clause}" };
         }
+    }
+
+    /// <summary>Whether an outcome's detail says that the first execution has got another value than the journal restores.</summary>
+    public static bool IsDivergent(string? detail) => detail?.StartsWith(Divergent, StringComparison.Ordinal) is true;
+
+    /// <summary>Returns the loss that an outcome's detail names, if any.</summary>
+    public static ValueLoss? LossIn(string? detail, Type type) =>
+        IsDivergent(detail) ? new(LossKind.Changed, detail![Divergent.Length..], type)
+        : detail?.StartsWith(Unequal, StringComparison.Ordinal) is true ? new(LossKind.Unequal, detail[Unequal.Length..], type)
+        : null;
+
+    private static string? DetailOf(object? result, Type type, byte[] json)
+    {
+        var losses = ValueLoss.Of(result, type, json, AgentJson.Results, isUntyped: type == typeof(object));
+        if (losses is not [var first, ..])
+        {
+            return null;
+        }
+
+        var isDivergent =
+            first.Kind != LossKind.Unequal
+            && losses.All(loss => loss.Kind != LossKind.Unreadable)
+            && MemberAccess.ContractOf(type).Kind != JsonTypeInfoKind.None;
+        return Text.Bounded(isDivergent ? Divergent + first.Pointer : Unequal + first.Member, 500);
     }
 }

@@ -9,6 +9,7 @@ internal sealed record ReadRules(JsonSerializerOptions Json, bool ValidatesGraph
     public static readonly ReadRules Strict = new(AgentJson.Reading, ValidatesGraph: false);
     public static readonly ReadRules WholeGraph = new(AgentJson.Reading, ValidatesGraph: true);
     public static readonly ReadRules Tolerant = new(AgentJson.Tolerant, ValidatesGraph: false);
+    public static readonly ReadRules Results = new(AgentJson.Results, ValidatesGraph: false);
 
     /// <summary>For a model's answer that an earlier release has judged: a replay must come to the same verdict.</summary>
     public static readonly ReadRules Legacy = new(
@@ -65,14 +66,11 @@ internal static class AgentValue
         byte[] bytes;
         try
         {
-            bytes = WholeJson.BytesOf(value);
+            bytes = WholeJson.BytesOf(value, typeof(T));
         }
-        catch (Exception error) when (UnwritableMember.IsRefusal(error) && UnwritableMember.Clause(value) is { Length: > 0 } clause)
+        catch (Exception error) when (FaultyMember.IsRefusal(error) && FaultyMember.Clause(value, typeof(T)) is { Length: > 0 } clause)
         {
-            throw new PermanentFailure(
-                $"The output cannot be written as JSON{clause}. Return plain values without cycles.",
-                ReasonCode.NonRetryable
-            );
+            throw new PermanentFailure(StoredValue.Unwritable("The output", clause), ReasonCode.NonRetryable);
         }
 
         if (bytes.Length > BodyLimits.Most)

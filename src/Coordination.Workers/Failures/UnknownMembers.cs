@@ -21,7 +21,7 @@ internal static class UnknownMembers
 
     private static void Write(Utf8JsonWriter writer, JsonElement json, Type type)
     {
-        var contract = ContractOf(type);
+        var contract = MemberAccess.ContractOf(type);
         if (json.ValueKind == JsonValueKind.Array && contract.Kind == JsonTypeInfoKind.Enumerable)
         {
             writer.WriteStartArray();
@@ -37,7 +37,7 @@ internal static class UnknownMembers
             writer.WriteStartObject();
             foreach (var member in json.EnumerateObject())
             {
-                var declared = contract.ElementType ?? TypeOf(contract, member.Name);
+                var declared = contract.ElementType ?? MemberAccess.TypeOf(contract, member.Name);
                 if (declared is not null || member.Value.ValueKind != JsonValueKind.Null)
                 {
                     writer.WritePropertyName(member.Name);
@@ -52,14 +52,4 @@ internal static class UnknownMembers
             json.WriteTo(writer);
         }
     }
-
-    private static JsonTypeInfo ContractOf(Type type) => AgentJson.Reading.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
-
-    private static Type? TypeOf(JsonTypeInfo contract, string member) =>
-        (contract.PolymorphismOptions?.DerivedTypes ?? [])
-            .Select(derived => ContractOf(derived.DerivedType))
-            .Prepend(contract)
-            .SelectMany(one => one.Properties)
-            .FirstOrDefault(property => property.Name == member)
-            ?.PropertyType;
 }

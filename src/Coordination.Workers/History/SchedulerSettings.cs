@@ -26,6 +26,9 @@ internal sealed record SchedulerSettings
     /// <summary>Logs a difference with which the step goes on, and marks the run.</summary>
     public required Action<string> ReportDivergence { get; init; }
 
+    /// <summary>Logs a problem that a correct program can also cause, and marks the run. Under strict checks it throws.</summary>
+    public required Action<string> WarnOrRefuse { get; init; }
+
     /// <summary>False for an effect that is known not to have happened.</summary>
     public required Func<Request, bool> MayHaveActed { get; init; }
 

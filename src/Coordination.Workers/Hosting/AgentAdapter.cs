@@ -110,12 +110,7 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         var agent = Resolve(services);
         var output = await agent.ExecuteAsync(typed, context, cancellationToken);
         var json = AgentValue.Write(output);
-        // The caller may not need the member, so only strict replay refuses the output.
-        if (context.SessionIfAny?.Scheduler.Settings is { } replay && ResultLoss.Unwritten(output)?.DescribeInOutput() is { } loss)
-        {
-            replay.ReportDivergence(replay.IsStrict ? throw new PermanentFailure(loss, ReasonCode.ContractInvalid) : loss);
-        }
-
+        ReportLosses(ValueLoss.Of(output, typeof(TOutput), json), context);
         return json;
     }
 
@@ -152,6 +147,24 @@ internal sealed class AgentAdapter<TAgent, TInput, TOutput> : AgentAdapter
         if (output is { } json)
         {
             ReadOutput(json);
+        }
+    }
+
+    /// <summary>The caller may not need the member, so only strict checks refuse the output. Strict replay does too if the JSON lacks the member.</summary>
+    private static void ReportLosses(IReadOnlyList<ValueLoss> losses, AgentContext context)
+    {
+        const string Subject = "The step's output";
+        if (
+            context.SessionIfAny?.Scheduler.Settings.IsStrict is true
+            && losses.FirstOrDefault(loss => loss.Kind is LossKind.Omitted or LossKind.CaseSensitive) is { } omitted
+        )
+        {
+            throw new PermanentFailure(omitted.Describe(Subject), ReasonCode.ContractInvalid);
+        }
+
+        if (losses is [var first, ..])
+        {
+            context.WarnOrRefuse(first.Describe(Subject));
         }
     }
 
