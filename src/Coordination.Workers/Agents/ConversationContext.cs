@@ -37,6 +37,7 @@ public sealed class ConversationContext
         var responses = session.Conversations.Stored;
         Notes = new ConversationNotes(start.Parts, responses);
         responses.History = () => history.IsValueCreated ? history.Value.Loaded.Select(mark => mark.Message) : [];
+        responses.State = storedState;
         responses.ActsSince = id => storedState?.Contains(id, StringComparison.Ordinal) is true ? Notes.LatestActs() : [];
         session.UnansweredCalls = new();
         session.TurnMessage = () => Prompt ?? (history.IsValueCreated ? history.Value.AddedUserText() : null);

@@ -57,6 +57,9 @@ internal sealed class StoredResponses
     /// <summary>In a turn, returns the acts of the turns that have not completed since one stored this id.</summary>
     public Func<string, IEnumerable<ChatMessage>>? ActsSince { get; set; }
 
+    /// <summary>In a turn, the conversation's state as the turn found it.</summary>
+    public string? State { get; set; }
+
     public static bool IsLocal(string id) => id.StartsWith(LocalPrefix, StringComparison.Ordinal);
 
     public static bool IsAct(ChatMessage message) => message.AdditionalProperties?.ContainsKey(ConversationRules.UnfinishedMark) is true;
@@ -64,6 +67,10 @@ internal sealed class StoredResponses
     /// <summary>Whether the id certainly stands for earlier messages. An agent may also use one that only labels its calls.</summary>
     public bool StandsForMessages(string id) =>
         ById.ContainsKey(id) || id == OfSession || IsLocal(id) || id.Contains(ResponsesPrefix, StringComparison.Ordinal);
+
+    /// <summary>Whether the agent keeps the id outside the conversation. It may then have the messages too, so it handles an expiry itself.</summary>
+    public bool IsKeptByAgent(string id) =>
+        !ById.ContainsKey(id) && id != OfSession && !IsLocal(id) && State?.Contains(id, StringComparison.Ordinal) is not true;
 
     /// <summary>Returns the copy of what precedes a prompt.</summary>
     public StoredResponse Before(string id, IList<ChatMessage> prompt) =>

@@ -220,7 +220,8 @@ internal sealed class ModelTries(
         }
         catch (CallFailedException refusal) when (refusal.IsStale && !sent.IsPortable && Stream is not { HasBegun: true })
         {
-            if (SentPrompt.Portable(session, route, prompt, options) is not { } portable)
+            var isAgentsOwn = options?.ConversationId is { } expired && session.Conversations.Stored.IsKeptByAgent(expired);
+            if (isAgentsOwn || SentPrompt.Portable(session, route, prompt, options) is not { } portable)
             {
                 throw;
             }

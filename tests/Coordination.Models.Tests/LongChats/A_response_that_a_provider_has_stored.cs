@@ -108,6 +108,19 @@ public sealed class A_response_that_a_provider_has_stored
     }
 
     [Fact]
+    public async Task Whose_id_the_agent_keeps_elsewhere_fails_the_call_when_it_has_expired()
+    {
+        await using var provider = ScriptedProvider.Start(Dialog.Answer);
+        var context = new TestAgentContext().InConversation();
+
+        await Should.ThrowAsync<Exception>(() =>
+            context.Ask(provider.Chat(Sdk.OpenAIResponses), Shop.Prompt, new ChatOptions { ConversationId = "resp_gone" })
+        );
+
+        provider.Requests.ShouldHaveSingleItem().Refusal.ShouldNotBeNull();
+    }
+
+    [Fact]
     public async Task Is_copied_once_and_loses_its_oldest_messages_instead_of_failing_a_turn()
     {
         await using var provider = ScriptedProvider.Start(request => Reply.Text($"{request.UserTexts.Count}"));
