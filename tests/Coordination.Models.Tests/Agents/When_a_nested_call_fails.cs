@@ -132,8 +132,13 @@ public sealed class When_a_nested_call_fails
                 "refund",
                 EffectClass.Idempotent,
                 null,
-                (_, _) =>
-                    context.WithTimeoutAsync("reply", TimeSpan.FromDays(1), token => context.AskPersonAsync<bool>("go", new("Go?"), token))
+                (_, outer) =>
+                    context.WithTimeoutAsync(
+                        "reply",
+                        TimeSpan.FromDays(1),
+                        token => context.AskPersonAsync<bool>("go", new("Go?"), token),
+                        outer
+                    )
             )
         );
 
