@@ -219,6 +219,21 @@ public sealed class When_settings_are_read : IDisposable
         settings.Urls.ShouldBe("http://file:1");
     }
 
+    [Theory]
+    [InlineData("Host=a,b", "primary")]
+    [InlineData("postgres://a,b/app", "primary")]
+    [InlineData("Host=a,b;Target Session Attributes=any", "any")]
+    [InlineData("Host=a", null)]
+    public void Of_several_database_hosts_the_primary_is_the_default(string database, string? target)
+    {
+        var configuration = SettingsReader.Configuration(
+            new Terminal(TextReader.Null, TextWriter.Null, TextWriter.Null),
+            [(SettingNames.Database, database)]
+        );
+
+        SettingsReader.Read(configuration, Needs.Database).Database!.TargetSessionAttributes.ShouldBe(target);
+    }
+
     [Fact]
     public async Task A_broken_settings_file_is_named()
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Coordination.Testing;
@@ -13,7 +14,7 @@ namespace Coordination.Testing;
 public sealed class TcpProxy : IAsyncDisposable
 {
     private readonly TcpListener listener;
-    private readonly (string Host, int Port) target;
+    private readonly string targetHost;
     private readonly CancellationTokenSource ending = new();
     private readonly ConcurrentDictionary<Socket, Socket> pairs = new();
     private readonly Task accepting;
@@ -22,13 +23,14 @@ public sealed class TcpProxy : IAsyncDisposable
     private readonly Trap request = new();
     private readonly Trap answer = new();
     private volatile bool refusing;
+    private volatile int targetPort;
     private long delayTicks;
 
-    /// <summary>Listens on a free port of 127.0.0.1 and forwards to the target.</summary>
-    public TcpProxy(string host, int port)
+    /// <summary>Listens on a free port of 127.0.0.1, or of another loopback address, and forwards to the target.</summary>
+    public TcpProxy(string host, int port, IPAddress? loopback = null)
     {
-        target = (host, port);
-        listener = new TcpListener(IPAddress.Loopback, FreePort.Next());
+        (targetHost, targetPort) = (host, port);
+        listener = new TcpListener(loopback ?? IPAddress.Loopback, FreePort.Next());
         listener.Start();
         Port = ((IPEndPoint)listener.LocalEndpoint).Port;
         accepting = AcceptAsync();
@@ -88,6 +90,26 @@ public sealed class TcpProxy : IAsyncDisposable
 
     public void Mend() => refusing = false;
 
+    /// <summary>New connections lead to another port, and open ones stay: as when a name gets another address.</summary>
+    public void Redirect(int port) => targetPort = port;
+
+    /// <summary>The connections that are open now acknowledge no packet any more, as if their machine were lost. New ones work. Linux only.</summary>
+    public void Vanish()
+    {
+        const int socketLevel = 1;
+        const int attachFilter = 26;
+        // A socket filter with one instruction: return 0, which drops the packet.
+        var filter = GC.AllocateArray<long>(1, pinned: true);
+        filter[0] = 6;
+        long[] program = [filter.Length, Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0)];
+        foreach (var client in pairs.Keys)
+            client.SetRawSocketOption(socketLevel, attachFilter, MemoryMarshal.AsBytes(program.AsSpan()));
+        GC.KeepAlive(filter);
+    }
+
+    /// <summary>Sees each block that a client sends, decoded as Latin-1.</summary>
+    public Action<string>? OnRequest { get; set; }
+
     /// <summary>How often <see cref="CutAtRequest"/> and <see cref="CutAtAnswer"/> have struck.</summary>
     public int Struck => request.Struck + answer.Struck;
 
@@ -145,7 +167,7 @@ public sealed class TcpProxy : IAsyncDisposable
         pairs[client] = server;
         try
         {
-            await server.ConnectAsync(target.Host, target.Port, ending.Token);
+            await server.ConnectAsync(targetHost, targetPort, ending.Token);
             var asked = new StrongBox<bool>();
             await Task.WhenAny(
                 CopyAsync(client, server, answers: false, block => request.Strikes(block) || answer.Notes(block, asked)),
@@ -168,6 +190,8 @@ public sealed class TcpProxy : IAsyncDisposable
         {
             while (await from.ReceiveAsync(buffer, ending.Token) is > 0 and var count)
             {
+                if (!answers)
+                    OnRequest?.Invoke(Encoding.Latin1.GetString(buffer, 0, count));
                 if (ends(buffer.AsMemory(0, count)))
                     return;
                 await flowing.Task.WaitAsync(ending.Token);

@@ -233,6 +233,7 @@ internal static class SettingsReader
         // "Application Name" lets a database administrator see whose connection it is.
         connection.ApplicationName ??= "coordination";
         GssEncryption.DisableByDefault(connection);
+        HostList.TargetPrimaryByDefault(connection);
         return connection;
     }
 

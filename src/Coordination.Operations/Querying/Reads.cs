@@ -14,6 +14,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
 {
     private readonly IUnitOfWorkFactory units;
     private readonly NpgsqlDataSource? own;
+    private readonly PostgresPool? pool;
 
     /// <summary>
     /// Precedes each query in its batch, which is one transaction and one round trip. The settings end with that transaction, so they work through a
@@ -29,6 +30,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
             + $"set_config('statement_timeout', '{(int)options.ReadTimeout.TotalMilliseconds}', true)";
         if (!units.Dialect.IsEmbedded || postgres.Value.ConnectionString is { Length: > 0 })
             own = postgres.Value.ConnectionString is { Length: > 0 } ? Open(postgres.Value, options) : null;
+        pool = own is null ? null : new PostgresPool(own);
     }
 
     public SqlDialect Dialect => units.Dialect;
@@ -46,9 +48,26 @@ internal sealed class Reads : IQueries, IAsyncDisposable
         CancellationToken cancellationToken = default
     )
     {
-        if (own is null)
+        if (pool is null)
             return await units.QueryAsync(statement, read, cancellationToken);
-        await using var batch = own.CreateBatch();
+        try
+        {
+            return await QueryOnceAsync(statement, read, cancellationToken);
+        }
+        catch (PostgresException error) when (PostgresPool.MayRepeat(error, isUncommitted: true))
+        {
+            return await QueryOnceAsync(statement, read, cancellationToken);
+        }
+    }
+
+    private async Task<IReadOnlyList<T>> QueryOnceAsync<T>(
+        Statement statement,
+        Func<DbDataReader, T> read,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var connection = await pool!.OpenAsync(cancellationToken);
+        await using var batch = new NpgsqlBatch(connection);
         batch.BatchCommands.Add(new NpgsqlBatchCommand(limits));
         batch.BatchCommands.Add(statement.ToBatchCommand());
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
@@ -80,6 +99,7 @@ internal sealed class Reads : IQueries, IAsyncDisposable
         settings.Timeout = Math.Max(1, (int)options.ReadTimeout.TotalSeconds);
         settings.CommandTimeout = Math.Max(1, (int)Math.Ceiling(options.ReadTimeout.TotalSeconds) + 1);
         settings.NoResetOnClose = true;
+        NewestPrimary.Guard(builder, postgres);
         postgres.Prepare(builder);
         return Detached.Invoke(builder.Build);
     }

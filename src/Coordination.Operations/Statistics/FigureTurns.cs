@@ -1,3 +1,5 @@
+using Npgsql;
+
 namespace Coordination.Operations;
 
 /// <summary>When figures are counted, in the rests of whoever keeps the list of runs. What goes wrong here is tried again later: the list does not suffer from it.</summary>
@@ -39,6 +41,11 @@ internal sealed partial class FigureTurns(IProjectionLink link, AgentReads agent
                 forgotAt = time.GetTimestamp();
                 await feed.ForgetAsync(cancellationToken);
             }
+        }
+        catch (PostgresException error) when (error.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction)
+        {
+            // The list cannot be written either, and needs a new session.
+            throw;
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {

@@ -52,9 +52,19 @@ internal sealed class NewestPrimary
         ];
     }
 
-    /// <summary>The check for every new connection of the data source.</summary>
-    public static Func<NpgsqlConnection, Task> Guard(NpgsqlDataSourceBuilder builder, PostgresStoreOptions options) =>
-        new NewestPrimary(builder.ConnectionStringBuilder, options).CheckAsync;
+    /// <summary>Checks every new connection of a data source with several hosts. A data source has only one initializer, so this one calls the next.</summary>
+    public static void Guard(NpgsqlDataSourceBuilder builder, PostgresStoreOptions options, Func<NpgsqlConnection, Task>? next = null)
+    {
+        var settings = builder.ConnectionStringBuilder;
+        var guard = settings.Host?.Contains(',', StringComparison.Ordinal) is true ? new NewestPrimary(settings, options) : null;
+        builder.UsePhysicalConnectionInitializer(connection => InitializeAsync(connection).GetAwaiter().GetResult(), InitializeAsync);
+
+        async Task InitializeAsync(NpgsqlConnection connection)
+        {
+            await (guard?.CheckAsync(connection) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (next?.Invoke(connection) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+    }
 
     private async Task CheckAsync(NpgsqlConnection connection)
     {

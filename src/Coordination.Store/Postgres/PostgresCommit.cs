@@ -39,6 +39,9 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
     private readonly Dictionary<NpgsqlBatchCommand, string> guards = [];
     private NpgsqlBatchCommand? inboxCommand;
 
+    /// <summary>Whether the first result of the batch has arrived.</summary>
+    public bool IsAnswered { get; private set; }
+
     /// <summary>Fills the batch.</summary>
     public void Write(TimeSpan grace)
     {
@@ -93,6 +96,7 @@ internal sealed class PostgresCommit(NpgsqlBatch batch, IReadOnlyList<CommitMemb
         var older = new List<(Guid Group, long Id)>();
         var inserted = new Dictionary<Guid, DateTimeOffset>();
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken).OrForgottenBy(batch.Connection!).ConfigureAwait(false);
+        IsAnswered = true;
         Failpoint.Hit(Failpoints.CommitSent);
         do
         {

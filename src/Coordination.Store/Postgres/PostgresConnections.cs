@@ -26,6 +26,30 @@ internal sealed class PostgresConnections(StoreDataSource source)
     public ValueTask<NpgsqlConnection> OpenAsync(CancellationToken cancellationToken = default) =>
         enlists && IsInScope() ? OpenOutsideAsync(cancellationToken) : OpenInTurnAsync(cancellationToken);
 
+    /// <summary>Makes one round trip, and repeats it once on a new connection if <see cref="PostgresPool.MayRepeat"/> allows it.</summary>
+    public async Task<T> UseAsync<T>(Func<NpgsqlConnection, Task<T>> send, Func<bool> isUncommitted, CancellationToken cancellationToken)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            await using var connection = await OpenAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return await send(connection).ConfigureAwait(false);
+            }
+            catch (PostgresException error)
+            {
+                Notice(error);
+                if (!isFirst || !PostgresPool.MayRepeat(error, isUncommitted()))
+                {
+                    throw;
+                }
+            }
+        }
+    }
+
+    /// <inheritdoc cref="PostgresPool.Notice"/>
+    public void Notice(PostgresException error) => source.Chosen.Notice(error);
+
     private static bool IsInScope()
     {
         try
@@ -48,7 +72,7 @@ internal sealed class PostgresConnections(StoreDataSource source)
         try
         {
             var pool = await source.GetAsync(cancellationToken).ConfigureAwait(false);
-            return await pool.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+            return await pool.OpenAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {

@@ -30,9 +30,9 @@ internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider cloc
         var applied = new HashSet<string>(StringComparer.Ordinal);
         try
         {
-            await using var command = source.Pool.CreateCommand(
-                $"SELECT \"MigrationId\" FROM {ModuleDbContext.SchemaName}.\"{historyTable}\""
-            );
+            await using var connection = await source.Chosen.OpenAsync(cancellationToken);
+            await using var command = connection.CreateCommand();
+            command.CommandText = $"SELECT \"MigrationId\" FROM {ModuleDbContext.SchemaName}.\"{historyTable}\"";
             await using var rows = await command.ExecuteReaderAsync(cancellationToken);
             while (await rows.ReadAsync(cancellationToken))
             {
@@ -50,7 +50,9 @@ internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider cloc
 
     public override async Task RunAsync(string statements, CancellationToken cancellationToken)
     {
-        await using var connection = await source.Pool.OpenConnectionAsync(cancellationToken);
+        await using var connection = await source.Chosen.OpenAsync(cancellationToken);
+        // During a slow statement the server does not read the rest of a long script, which would count as silence.
+        PostgresSocket.Of(connection)?.Watch(false);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         await using var command = new NpgsqlCommand(statements, connection, transaction) { CommandTimeout = 0 };
         await command.ExecuteNonQueryAsync(cancellationToken);
@@ -63,7 +65,7 @@ internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider cloc
     /// </summary>
     public override async Task<IAsyncDisposable> LockForMigrationAsync(CancellationToken cancellationToken)
     {
-        var connection = await source.Pool.OpenConnectionAsync(cancellationToken);
+        var connection = await source.Chosen.OpenAsync(cancellationToken);
         try
         {
             var began = clock.GetTimestamp();
@@ -79,6 +81,9 @@ internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider cloc
                 await Task.Delay(TimeSpan.FromMilliseconds(250), cancellationToken);
             }
 
+            // The session is idle during the migration, and the lock would end with it.
+            await using var stay = new NpgsqlCommand("SET idle_session_timeout = 0", connection);
+            await stay.ExecuteNonQueryAsync(CancellationToken.None);
             return new Held(connection);
         }
         catch
@@ -102,7 +107,10 @@ internal sealed class PostgresDatabase(StoreDataSource source, TimeProvider cloc
             await using (connection)
             {
                 // Unlock explicitly, because the pool keeps the session alive.
-                await using var command = new NpgsqlCommand("SELECT pg_advisory_unlock($1)", connection);
+                await using var command = new NpgsqlCommand(
+                    "SELECT pg_advisory_unlock($1), set_config('idle_session_timeout', NULL, false)",
+                    connection
+                );
                 command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = MigrationLock });
                 await command.ExecuteNonQueryAsync(CancellationToken.None);
             }

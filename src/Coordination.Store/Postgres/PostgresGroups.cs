@@ -106,10 +106,11 @@ internal sealed class PostgresGroups
 
     private async Task ReadTablesAsync(IReadOnlyList<IGrouping<object, RowRequest>> tables)
     {
-        var connection = default(NpgsqlConnection);
-        try
+        var isAnswered = false;
+        await connections.UseAsync(SendAsync, () => !isAnswered, CancellationToken.None).ConfigureAwait(false);
+
+        async Task<bool> SendAsync(NpgsqlConnection connection)
         {
-            connection = await connections.OpenAsync().ConfigureAwait(false);
             await using var batch = new NpgsqlBatch(connection);
             foreach (var table in tables)
             {
@@ -126,6 +127,7 @@ internal sealed class PostgresGroups
             }
 
             await using var reader = await batch.ExecuteReaderAsync().OrForgottenBy(batch.Connection!).ConfigureAwait(false);
+            isAnswered = true;
             foreach (var table in tables)
             {
                 var waiting = table.ToLookup(request => request.Id);
@@ -139,10 +141,8 @@ internal sealed class PostgresGroups
 
                 await reader.NextResultAsync().ConfigureAwait(false);
             }
-        }
-        finally
-        {
-            await CloseAsync(connection).ConfigureAwait(false);
+
+            return true;
         }
     }
 
@@ -340,29 +340,22 @@ internal sealed class PostgresGroups
         }
     }
 
-    private async Task<PostgresCommit> RunAsync(
-        IReadOnlyList<CommitMember[]> chains,
-        Statement lockWait,
-        Action<PostgresCommit>? made = null
-    )
+    private Task<PostgresCommit> RunAsync(IReadOnlyList<CommitMember[]> chains, Statement lockWait, Action<PostgresCommit>? made = null)
     {
-        var connection = await connections.OpenAsync().ConfigureAwait(false);
-        try
+        PostgresCommit? commit = null;
+        // The batch starts with a query, whose result precedes the commit.
+        return connections.UseAsync(SendAsync, () => commit is { IsAnswered: false }, CancellationToken.None);
+
+        async Task<PostgresCommit> SendAsync(NpgsqlConnection connection)
         {
             // A batch without BEGIN is a transaction of its own: two statements less.
             await using var batch = new NpgsqlBatch(connection);
             batch.BatchCommands.Add(lockWait.ToBatchCommand());
-            var commit = new PostgresCommit(batch, chains);
+            commit = new PostgresCommit(batch, chains);
             made?.Invoke(commit);
             commit.Write(options.Grace);
             await commit.RunAsync(commits: false, CancellationToken.None).ConfigureAwait(false);
             return commit;
         }
-        finally
-        {
-            await CloseAsync(connection).ConfigureAwait(false);
-        }
     }
-
-    private static ValueTask CloseAsync(NpgsqlConnection? connection) => connection?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

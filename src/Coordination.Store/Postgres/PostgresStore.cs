@@ -61,40 +61,51 @@ internal sealed class PostgresStore(
         }
     }
 
-    private async Task<IReadOnlyList<T>> QueryOnceAsync<T>(
-        Statement statement,
-        Func<DbDataReader, T> read,
-        CancellationToken cancellationToken
-    )
+    private Task<IReadOnlyList<T>> QueryOnceAsync<T>(Statement statement, Func<DbDataReader, T> read, CancellationToken cancellationToken)
     {
-        await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
-        await using var command = connection.CreateCommand();
-        statement.BindTo(command);
-        await using var reader = await command
-            .ExecuteReaderAsync(cancellationToken)
-            .OrForgottenBy(connection)
-            .OrExplained(Dialect)
-            .ConfigureAwait(false);
-        var rows = new List<T>();
-        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
-        {
-            rows.Add(read(reader));
-        }
+        var isAnswered = false;
+        // Only a statement that returns rows is answered before its commit.
+        return connections.UseAsync(
+            SendAsync,
+            () => !isAnswered && statement.Text.StartsWith("SELECT", StringComparison.OrdinalIgnoreCase),
+            cancellationToken
+        );
 
-        return rows;
+        async Task<IReadOnlyList<T>> SendAsync(NpgsqlConnection connection)
+        {
+            await using var command = connection.CreateCommand();
+            statement.BindTo(command);
+            await using var reader = await command
+                .ExecuteReaderAsync(cancellationToken)
+                .OrForgottenBy(connection)
+                .OrExplained(Dialect)
+                .ConfigureAwait(false);
+            isAnswered = true;
+            var rows = new List<T>();
+            while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
+            {
+                rows.Add(read(reader));
+            }
+
+            return rows;
+        }
     }
 
     public async Task<int> ExecuteAsync(Statement statement, CancellationToken cancellationToken = default)
     {
-        await using var connection = await connections.OpenAsync(cancellationToken).ConfigureAwait(false);
-        await using var command = connection.CreateCommand();
-        statement.BindTo(command);
-        var affected = await command
-            .ExecuteNonQueryAsync(cancellationToken)
-            .OrForgottenBy(connection)
-            .OrExplained(Dialect)
-            .ConfigureAwait(false);
+        var affected = await connections.UseAsync(SendAsync, static () => false, cancellationToken).ConfigureAwait(false);
         return affected == 0 && statement.MustAffect is { } guard ? throw new GuardFailedException(guard) : affected;
+
+        async Task<int> SendAsync(NpgsqlConnection connection)
+        {
+            await using var command = connection.CreateCommand();
+            statement.BindTo(command);
+            return await command
+                .ExecuteNonQueryAsync(cancellationToken)
+                .OrForgottenBy(connection)
+                .OrExplained(Dialect)
+                .ConfigureAwait(false);
+        }
     }
 
     public async Task<ICallerTransaction> JoinAsync(DbConnection connection, CancellationToken cancellationToken)
@@ -139,24 +150,20 @@ internal sealed class PostgresStore(
             settings.ApplicationName = "coordination";
         }
 
-        var guard = settings.Host!.Contains(',', StringComparison.Ordinal) ? NewestPrimary.Guard(builder, options) : null;
-        builder.UsePhysicalConnectionInitializer(
-            connection => PrepareAsync(connection).GetAwaiter().GetResult(),
-            connection => PrepareAsync(connection)
-        );
-
+        var (source, readOnly) = (default(NpgsqlDataSource), new ReadOnlySessions());
+        NewestPrimary.Guard(builder, options, PrepareAsync);
         options.Prepare(builder, forApplication);
         // Detached, because the data source's timers outlive its first caller.
-        return Detached.Invoke(builder.Build);
+        source = Detached.Invoke(builder.Build);
+        return source;
 
         async Task PrepareAsync(NpgsqlConnection connection)
         {
-            if (guard is not null)
-            {
-                await guard(connection).ConfigureAwait(false);
-            }
-
             await SessionLimits.SetAsync(connection).ConfigureAwait(false);
+            if (forApplication && ReadOnlySessions.IsOne(connection))
+            {
+                readOnly.RenewLater(source!);
+            }
         }
     }
 }

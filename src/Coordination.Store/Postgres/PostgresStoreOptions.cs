@@ -9,7 +9,7 @@ public sealed class PostgresStoreOptions
     /// <summary>
     /// Npgsql connection string, or <c>postgres://user:password@host:5432/name</c>. Unless it says otherwise, statements are prepared automatically and connections are not reset when they return to the
     /// pool (the store never changes session state). Behind a pooler without support for prepared statements add <c>Max Auto Prepare=0</c>.
-    /// The store ignores <c>Enlist</c>: its connections never join a transaction scope.
+    /// Of several hosts the primary is used, unless <c>Target Session Attributes</c> is set. The store ignores <c>Enlist</c>: its connections never join a transaction scope.
     /// </summary>
     public string? ConnectionString
     {
@@ -51,6 +51,7 @@ public sealed class PostgresStoreOptions
 
         GssEncryption.DisableByDefault(builder.ConnectionStringBuilder);
         ConfigureDataSource?.Invoke(builder);
+        HostList.TargetPrimaryByDefault(builder.ConnectionStringBuilder);
         if (!forApplication)
         {
             // A connection serves many callers, so the rollback of one caller's scope would revert commits already confirmed to the others.

@@ -247,17 +247,7 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         isTried = true;
         try
         {
-            await OpenAsync(cancellationToken).ConfigureAwait(false);
-            await using var batch = new NpgsqlBatch(connection, transaction);
-            commit = new PostgresCommit(
-                batch,
-                [
-                    [member],
-                ]
-            );
-            commit.Write(store.Options.Grace);
-            Failpoint.Hit(Failpoints.BeforeCommit);
-            await commit.RunAsync(commits: true, cancellationToken).OrExplained(Dialect).ConfigureAwait(false);
+            await RoundTripAsync(SendAsync, commits: true, cancellationToken).ConfigureAwait(false);
         }
         catch (PostgresException error) when (commit?.IsDuplicate(error) == true)
         {
@@ -278,6 +268,20 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         }
 
         await CommittedAsync(member, []).ConfigureAwait(false);
+
+        async Task SendAsync()
+        {
+            await using var batch = new NpgsqlBatch(connection, transaction);
+            commit = new PostgresCommit(
+                batch,
+                [
+                    [member],
+                ]
+            );
+            commit.Write(store.Options.Grace);
+            Failpoint.Hit(Failpoints.BeforeCommit);
+            await commit.RunAsync(commits: true, cancellationToken).OrExplained(Dialect).ConfigureAwait(false);
+        }
     }
 
     private async Task CommittedAsync(CommitMember member, IReadOnlyList<long> before)
@@ -299,11 +303,23 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     private async Task<IReadOnlyList<T>> RunAsync<T>(Statement? query, Func<DbDataReader, T>? read, CancellationToken cancellationToken)
     {
         phase.Usable();
+        // A repeated round trip starts a new transaction, which needs the inbox row again.
+        var insertsInbox = isNew is null;
+        var rows = new List<T>();
         try
         {
-            await OpenAsync(cancellationToken).ConfigureAwait(false);
+            await RoundTripAsync(SendAsync, commits: false, cancellationToken).ConfigureAwait(false);
+            return rows;
+        }
+        catch
+        {
+            await RollBackAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        async Task SendAsync()
+        {
             await using var batch = new NpgsqlBatch(connection, transaction);
-            var insertsInbox = isNew is null;
             if (insertsInbox)
             {
                 batch.BatchCommands.Add(PostgresInbox.Insert(inbox!.Value, guarded: false));
@@ -325,19 +341,34 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
                 await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            var rows = new List<T>();
+            rows.Clear();
             while (read is not null && await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
             {
                 rows.Add(read(reader));
             }
 
             while (await reader.NextResultAsync(cancellationToken).ConfigureAwait(false)) { }
-
-            return rows;
         }
-        catch
+    }
+
+    /// <summary>Makes a round trip in the transaction. The first is repeated once on a new connection if <see cref="PostgresPool.MayRepeat"/> allows it.</summary>
+    private async Task RoundTripAsync(Func<Task> send, bool commits, CancellationToken cancellationToken)
+    {
+        var isFirst = phase is UnitOfWorkPhase.Idle;
+        await OpenAsync(cancellationToken).ConfigureAwait(false);
+        try
         {
-            await RollBackAsync().ConfigureAwait(false);
+            await send().ConfigureAwait(false);
+        }
+        catch (PostgresException error) when (isFirst && PostgresPool.MayRepeat(error, isUncommitted: !commits))
+        {
+            await CloseAsync().ConfigureAwait(false);
+            await ConnectAsync(cancellationToken).ConfigureAwait(false);
+            await send().ConfigureAwait(false);
+        }
+        catch (PostgresException error)
+        {
+            store.Connections.Notice(error);
             throw;
         }
     }
@@ -358,9 +389,29 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
         }
 
         permitted = true;
+        await ConnectAsync(cancellationToken).ConfigureAwait(false);
+        phase = UnitOfWorkPhase.Open;
+    }
+
+    private async ValueTask ConnectAsync(CancellationToken cancellationToken)
+    {
         connection = await store.Connections.OpenAsync(cancellationToken).ConfigureAwait(false);
         transaction = await connection.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
-        phase = UnitOfWorkPhase.Open;
+    }
+
+    private async ValueTask CloseAsync()
+    {
+        var (ended, used) = (transaction, connection);
+        (transaction, connection) = (null, null);
+        if (ended is not null)
+        {
+            await ended.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (used is not null)
+        {
+            await used.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task SettleDuplicateAsync(CancellationToken cancellationToken)
@@ -399,19 +450,9 @@ internal sealed class PostgresUnitOfWork(PostgresStore store, InboxKey? inbox, b
     private async Task EndAsync(UnitOfWorkPhase end)
     {
         phase = end;
-        var (ended, used) = (transaction, connection);
-        (transaction, connection) = (null, null);
         try
         {
-            if (ended is not null)
-            {
-                await ended.DisposeAsync().ConfigureAwait(false);
-            }
-
-            if (used is not null)
-            {
-                await used.DisposeAsync().ConfigureAwait(false);
-            }
+            await CloseAsync().ConfigureAwait(false);
         }
         finally
         {

@@ -12,11 +12,11 @@ internal sealed partial class StoreDataSource : IDisposable, IAsyncDisposable
         """;
 
     private readonly NpgsqlDataSource own;
-    private readonly NpgsqlDataSource? applications;
+    private readonly PostgresPool? applications;
     private readonly ILogger? logger;
-    private NpgsqlDataSource? chosen;
+    private PostgresPool? chosen;
 
-    public StoreDataSource(NpgsqlDataSource own) => chosen = this.own = own;
+    public StoreDataSource(NpgsqlDataSource own) => (this.own, chosen) = (own, new PostgresPool(own));
 
     /// <summary>
     /// Adopts the application's data source if it names the store's database. Releases up to 0.3 adopted any, so one that names another database is also
@@ -24,33 +24,39 @@ internal sealed partial class StoreDataSource : IDisposable, IAsyncDisposable
     /// </summary>
     public StoreDataSource(NpgsqlDataSource own, NpgsqlDataSource applications, ILogger logger)
     {
-        (this.own, this.applications, this.logger) = (own, applications, logger);
+        (this.own, this.applications, this.logger) = (own, new PostgresPool(applications, isAdopted: true), logger);
         chosen =
-            SameDatabase.AddressOf(own.ConnectionString) == SameDatabase.AddressOf(applications.ConnectionString) ? applications : null;
+            SameDatabase.AddressOf(own.ConnectionString) == SameDatabase.AddressOf(applications.ConnectionString)
+                ? this.applications
+                : null;
     }
 
     /// <summary>Blocks while the choice is being made.</summary>
-    public NpgsqlDataSource Pool =>
+    public NpgsqlDataSource Pool => Chosen.Source;
+
+    /// <inheritdoc cref="Pool"/>
+    public PostgresPool Chosen =>
         Volatile.Read(ref chosen) ?? Detached.Run(() => GetAsync(CancellationToken.None).AsTask()).GetAwaiter().GetResult();
 
     /// <summary>The settings of each data source that may be chosen.</summary>
     public IEnumerable<NpgsqlConnectionStringBuilder> Candidates =>
-        (Volatile.Read(ref chosen) is { } known ? (NpgsqlDataSource[])[known] : [own, applications!]).Select(
+        (Volatile.Read(ref chosen) is { } known ? (NpgsqlDataSource[])[known.Source] : [own, applications!.Source]).Select(
             source => new NpgsqlConnectionStringBuilder(source.ConnectionString)
         );
 
-    public async ValueTask<NpgsqlDataSource> GetAsync(CancellationToken cancellationToken)
+    public async ValueTask<PostgresPool> GetAsync(CancellationToken cancellationToken)
     {
         if (Volatile.Read(ref chosen) is { } known)
         {
             return known;
         }
 
-        await using var command = applications!.CreateCommand(HasSchema);
+        await using var connection = await applications!.OpenAsync(cancellationToken).ConfigureAwait(false);
+        await using var command = new NpgsqlCommand(HasSchema, connection);
         var adopts = await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is true;
-        if (Interlocked.CompareExchange(ref chosen, adopts ? applications : own, null) is null && adopts)
+        if (Interlocked.CompareExchange(ref chosen, adopts ? applications : new PostgresPool(own), null) is null && adopts)
         {
-            Adopted(logger!, SameDatabase.AddressOf(applications.ConnectionString), SameDatabase.AddressOf(own.ConnectionString));
+            Adopted(logger!, SameDatabase.AddressOf(applications.Source.ConnectionString), SameDatabase.AddressOf(own.ConnectionString));
         }
 
         return chosen;

@@ -24,7 +24,7 @@ internal sealed class ClaimRecovery(
 ) : DetachedService
 {
     private const int CleanBatch = 1_000;
-    private const int MostDoublings = 4;
+    private const int MostDoublings = 3;
     private const int PicksPerCount = 16;
     private static readonly TimeSpan CleanEvery = TimeSpan.FromMinutes(10);
 

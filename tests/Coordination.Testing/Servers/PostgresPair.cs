@@ -139,6 +139,15 @@ public sealed class PostgresPair : IAsyncDisposable
         );
     }
 
+    /// <summary>Restarts the first server as a standby, which answers queries and takes no writes. It does not follow the second.</summary>
+    public async Task DemoteFirstAsync(CancellationToken ct)
+    {
+        await ExecuteAsync(First, $"copy (select) to '{await ScalarAsync(First, "show data_directory", ct)}/standby.signal'", ct);
+        await primary.StopAsync(ct);
+        await primary.StartAsync(ct);
+        await AnswersAsync(First, ct);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await standby.DisposeAsync();

@@ -30,17 +30,21 @@ internal sealed class PostgresLink : IProjectionLink
             settings.TargetSessionAttributes = "primary";
         // Commits are asynchronous. Lock waits are short, because only this session and erasures write the list's rows.
         settings.Options = $"{settings.Options} -c synchronous_commit=off -c lock_timeout=2000 -c statement_timeout=20000".Trim();
+        NewestPrimary.Guard(builder, postgres);
         postgres.Prepare(builder);
         return Detached.Invoke(builder.Build);
     }
 
-    /// <summary>Returns null if another process maintains the list.</summary>
+    /// <summary>Returns null if another process maintains the list, or the session is read-only: a standby would grant the lock too.</summary>
     public static async Task<PostgresLink?> TryOpenAsync(NpgsqlDataSource pool, SqlDialect dialect, CancellationToken cancellationToken)
     {
-        var session = await pool.OpenConnectionAsync(cancellationToken);
+        var session = await new PostgresPool(pool).OpenAsync(cancellationToken);
         try
         {
-            await using var command = new NpgsqlCommand("SELECT pg_try_advisory_lock($1)", session);
+            await using var command = new NpgsqlCommand(
+                "SELECT CASE WHEN current_setting('transaction_read_only') = 'off' THEN pg_try_advisory_lock($1) END",
+                session
+            );
             command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = Lock });
             if (await command.ExecuteScalarAsync(cancellationToken) is true)
                 return new PostgresLink(session, dialect);
