@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Persistence;
 using Coordination.Testing;
 
@@ -7,6 +8,23 @@ namespace Coordination.Edges.Tests;
 [Trait("needs", "servers")]
 public sealed class A_list_of_broker_hosts
 {
+    [Fact]
+    public async Task May_have_IPv6_addresses()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var broker = await (await TestServers.Rabbit(ct)).NewVirtualHostAsync(ct);
+        var database = await (await TestServers.Postgres(ct)).NewInstallationAsync(ct);
+        await using var away = new TcpProxy(broker.Host, broker.Port, IPAddress.IPv6Loopback);
+        await using var node = new TcpProxy(broker.Host, broker.Port, IPAddress.IPv6Loopback);
+        away.Cut();
+        var address = $"amqp://{broker.UserInfo}@[::1]:{away.Port},[::1]:{node.Port}{broker.AbsolutePath}";
+        await using var desk = await Desk.OpenAsync(address, database);
+
+        await desk.AcceptAsync(desk.Message(Guid.CreateVersion7()));
+
+        await Eventually.Until(async () => await desk.EffectCountAsync() == 1, Desk.Soon, "the message to be handled", ct);
+    }
+
     [Fact]
     public async Task Leads_past_a_host_that_is_away_and_keeps_the_password_out_of_the_log()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
 using Coordination.Persistence;
@@ -31,10 +30,9 @@ internal static class BrokerProbe
             factory.AuthMechanisms = [new ExternalMechanismFactory()];
         var endpoints = address.Nodes.Select(node =>
         {
-            var colon = node.LastIndexOf(':');
-            var host = node[..colon];
+            var (host, port) = BrokerAddress.Split(node);
             var tls = new SslOption(host, enabled: address.Tls) { Certs = certificate is null ? null : [certificate] };
-            return new AmqpTcpEndpoint(host, int.Parse(node[(colon + 1)..], CultureInfo.InvariantCulture), tls);
+            return new AmqpTcpEndpoint(host, port, tls);
         });
         try
         {

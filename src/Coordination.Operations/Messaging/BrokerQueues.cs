@@ -19,11 +19,13 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
     private static readonly TimeSpan Unwatched = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan FirstPollWait = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan LongestForMissing = TimeSpan.FromMinutes(5);
     private static readonly Sql MaxQueues = $"200";
     private static readonly State Unasked = new(null, "The broker has not answered yet.");
 
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stopping = new();
+    private readonly MissingNames missing = new(time);
     private Task loop = Task.CompletedTask;
     private TaskCompletionSource asked = New();
     private long viewedAt;
@@ -128,7 +130,7 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
             : await factory.CreateConnectionAsync([settings.Host], Name, cancellationToken);
     }
 
-    private static async Task<IReadOnlyList<QueueFlow>> AskAsync(
+    private async Task<IReadOnlyList<QueueFlow>> AskAsync(
         IConnection connection,
         IReadOnlyList<string> names,
         CancellationToken cancellationToken
@@ -138,17 +140,19 @@ internal sealed partial class BrokerQueues(Reads reads, IServiceProvider service
         IChannel? channel = null;
         try
         {
-            foreach (var name in names)
+            foreach (var name in names.Where(name => !missing.IsRecent(name, LongestForMissing)))
             {
                 channel = channel is { IsOpen: true } ? channel : await connection.CreateChannelAsync(cancellationToken: cancellationToken);
                 try
                 {
                     var answer = await channel.QueueDeclarePassiveAsync(name, cancellationToken);
                     queues.Add(new QueueFlow(name, (int)Math.Min(answer.MessageCount, int.MaxValue), (int)answer.ConsumerCount));
+                    missing.Found(name);
                 }
                 catch (OperationInterruptedException)
                 {
                     // There is no such queue, or this user may not see it: the broker closes the channel for it.
+                    missing.Missed(name);
                     await channel.DisposeAsync();
                     channel = null;
                 }

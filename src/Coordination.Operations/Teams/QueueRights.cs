@@ -1,4 +1,3 @@
-using Coordination.Contracts;
 using Coordination.Persistence;
 
 namespace Coordination.Operations;
@@ -11,13 +10,6 @@ internal static class QueueRights
 {
     /// <summary>The hosts' endpoints. Hosts check the sender of each message there.</summary>
     public static IReadOnlyList<string> Hosts { get; } = [Wire.RunsEndpoint, Wire.BallotsEndpoint, Wire.RegistryEndpoint];
-
-    private static readonly HashSet<string> Events = new(
-        MessageRights
-            .All.Where(right => right.Receiver == MessageReceiver.Everyone)
-            .Select(right => Wire.EventExchange(right.Contract.Name, right.Contract.Major)),
-        StringComparer.Ordinal
-    );
 
     public static IReadOnlyList<QueueRight> Of(Team team) =>
         [
@@ -37,7 +29,7 @@ internal static class QueueRights
 
     /// <summary>Operators decide who receives events and dead letters. The other names are the broker's own.</summary>
     private static bool IsClosed(string name) =>
-        Events.Contains(name)
+        EventExchanges.All.Contains(name)
         || name.Contains(':', StringComparison.Ordinal)
         || name is "" or "dead-letters"
         || name.StartsWith("amq.", StringComparison.Ordinal);

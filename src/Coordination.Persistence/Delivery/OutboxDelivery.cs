@@ -163,6 +163,13 @@ internal sealed partial class OutboxDelivery
             await NoHostYet(row).ConfigureAwait(false);
             return false;
         }
+        catch (LeftToHostException e)
+        {
+            LetGo(row.Id);
+            await BestEffort(() => store.PostponeAsync([row.Id], e.Message, HostLook, counts: false, CancellationToken.None))
+                .ConfigureAwait(false);
+            return false;
+        }
         catch (UndeliverableException e)
         {
             LetGo(row.Id);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RabbitMQ.Client;
 
 namespace Coordination.Persistence;
 
@@ -29,6 +30,10 @@ internal sealed partial class TransportSender(
     private bool isLocal;
 
     private bool wasReady;
+    private bool isHost;
+
+    /// <summary>Every process sweeps the whole outbox, but a worker's broker user may lack the permission for a host's events.</summary>
+    private volatile bool leavesEvents;
 
     /// <summary>Becomes true once all local endpoints and the bus are ready. After that, it follows the state of the broker connection.</summary>
     public bool IsReady
@@ -63,7 +68,8 @@ internal sealed partial class TransportSender(
                 clock
             );
             var link = new RabbitLink(settings, "publishing", services.GetService<BrokerLogin>(), clock, logger);
-            running = Detached.Run(() => link.RunAsync(rabbit.RunAsync, stopping.Token));
+            isHost = endpoints.All.Any(endpoint => endpoint.Name is Wire.RunsEndpoint or Wire.BallotsEndpoint);
+            running = Detached.Run(() => link.RunAsync(PublishOnAsync, stopping.Token));
         }
         else
         {
@@ -71,6 +77,16 @@ internal sealed partial class TransportSender(
         }
 
         return Task.CompletedTask;
+    }
+
+    private async Task PublishOnAsync(IConnection connection, CancellationToken lost)
+    {
+        if (isHost && services.GetService<RabbitMqOptions>()?.DeclareTopology != false)
+        {
+            await EventExchanges.DeclareAsync(connection, logger, lost).ConfigureAwait(false);
+        }
+
+        await rabbit!.RunAsync(connection, lost).ConfigureAwait(false);
     }
 
     /// <summary>Closes the connection. The relay stops earlier and has already drained its messages.</summary>
@@ -102,10 +118,21 @@ internal sealed partial class TransportSender(
         {
             if (Exchange(message) is { } exchange)
             {
+                var isOfHost = !isHost && EventExchanges.All.Contains(exchange);
+                if (isOfHost && leavesEvents)
+                {
+                    throw new LeftToHostException();
+                }
+
                 try
                 {
                     await rabbit.PublishAsync(exchange, message).ConfigureAwait(false);
                     return;
+                }
+                catch (UndeliverableException e) when (isOfHost && e.Message.Contains("ACCESS_REFUSED", StringComparison.Ordinal))
+                {
+                    leavesEvents = true;
+                    throw new LeftToHostException();
                 }
                 catch (UnknownExchangeException e) when (IsContract(message))
                 {

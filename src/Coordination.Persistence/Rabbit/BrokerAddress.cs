@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Globalization;
 
 namespace Coordination.Persistence;
 
@@ -57,13 +58,17 @@ public sealed record BrokerAddress(
 
         var standardPort = tls ? "5671" : "5672";
         var withPorts = nodes.Select(node => WithPort(node, standardPort)).ToList();
-        var colon = withPorts[0].LastIndexOf(':');
-        if (!ushort.TryParse(withPorts[0][(colon + 1)..], out var port))
-        {
-            throw Malformed($"'{withPorts[0][(colon + 1)..]}' is not a valid port");
-        }
+        var ports = withPorts.ConvertAll(node => Split(node).Port);
+        return new BrokerAddress(withPorts[0][..withPorts[0].LastIndexOf(':')], ports[0], virtualHost, user, password, tls, withPorts);
+    }
 
-        return new BrokerAddress(withPorts[0][..colon], port, virtualHost, user, password, tls, withPorts);
+    /// <summary>Splits one of <see cref="Nodes"/>. An IPv6 address loses its brackets.</summary>
+    internal static (string Host, ushort Port) Split(string node)
+    {
+        var colon = node.LastIndexOf(':');
+        return ushort.TryParse(node.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)
+            ? (node[..colon].Trim('[', ']'), port)
+            : throw Malformed($"'{node[(colon + 1)..]}' is not a valid port");
     }
 
     /// <summary>The address without the password.</summary>

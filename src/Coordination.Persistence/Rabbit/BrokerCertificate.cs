@@ -38,6 +38,6 @@ internal static class BrokerCertificate
         || (
             errors == SslPolicyErrors.RemoteCertificateNameMismatch
             && certificate is X509Certificate2 shown
-            && nodes.Any(node => shown.MatchesHostname(node[..node.LastIndexOf(':')].Trim('[', ']')))
+            && nodes.Any(node => shown.MatchesHostname(BrokerAddress.Split(node).Host))
         );
 }

@@ -27,7 +27,7 @@ public sealed class RabbitMqOptions
     internal const int DefaultQueueBound = 1_000_000;
 
     /// <summary>
-    /// Whether this process declares its queues. Switch it off where a deployment step declares them and the process' broker user has no right to.
+    /// Whether this process declares its queues and, if it is a host, the exchanges of its events. Switch it off where a deployment step declares them and the process' broker user has no right to.
     /// </summary>
     public bool DeclareTopology { get; set; } = true;
 }

@@ -47,6 +47,7 @@ internal static class RabbitMqTopology
             throw new FormatException($"A certificate for the broker needs amqps://, and the address is {address}.");
         }
 
+        var cluster = address.Nodes.Count > 1 ? new BrokerNodes(address) : null;
         cfg.Host(
             address.Host,
             address.Port,
@@ -62,6 +63,7 @@ internal static class RabbitMqTopology
                         await isLetIn().ConfigureAwait(false);
                     }
 
+                    cluster?.ApplyTo(factory);
                     if (options.PasswordFile is { } file)
                     {
                         factory.Password = SecretFile.Read(file);
@@ -85,17 +87,6 @@ internal static class RabbitMqTopology
                         {
                             tls.Certificate = BrokerCertificate.OfProcess(own);
                             tls.UseCertificateAsAuthenticationIdentity = true;
-                        }
-                    });
-                }
-
-                if (address.Nodes.Count > 1)
-                {
-                    host.UseCluster(cluster =>
-                    {
-                        foreach (var node in address.Nodes)
-                        {
-                            cluster.Node(node);
                         }
                     });
                 }

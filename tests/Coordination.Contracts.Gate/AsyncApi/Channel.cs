@@ -50,8 +50,8 @@ internal sealed record Channel(string Id, string Address, MessageReceiver Receiv
                     + "`agent.announced.v1`, and repeat it every 30 seconds: the host rejects plans that name an unannounced type. "
                     + "Without the .NET library, an attempt's `timeoutMs` starts when the host sends the command.",
             MessageReceiver.Everyone =>
-                "An event for any subscriber. The host does not declare this exchange, and drops the event while it is "
-                    + "missing. To subscribe, declare it and bind your own queue. Team logins lack the permission.",
+                "An event for any subscriber. The host declares this exchange. To subscribe, bind your own queue to it. "
+                    + "Team logins lack the permission.",
             _ => "The host declares this exchange and consumes from the queue of the same name. Publish to the exchange.",
         };
 

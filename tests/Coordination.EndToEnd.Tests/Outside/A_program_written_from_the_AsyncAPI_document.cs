@@ -57,12 +57,15 @@ public sealed class A_program_written_from_the_AsyncAPI_document : IAsyncLifetim
             builder => builder.Services.AddAgent<Echo>(AgentType),
             runs: true
         );
-        var channels = Channels.Where(channel => Queue(channel) is not null).ToList();
+        var channels = Channels.ToList();
 
         var (exchanges, queues) = await rabbit.NamesAsync(broker, Token);
 
         var addresses = channels.Select(channel => (string)channel["address"]!).ToList();
-        queues.ShouldBe(addresses, ignoreOrder: true);
+        queues.ShouldBe(
+            channels.Where(channel => Queue(channel) is not null).Select(channel => (string)channel["address"]!),
+            ignoreOrder: true
+        );
         exchanges.Where(name => name != "" && !name.StartsWith("amq.", StringComparison.Ordinal)).ShouldBe(addresses, ignoreOrder: true);
         foreach (var channel in channels)
         {
