@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Contracts;
 using Coordination.Persistence;
 using Coordination.Testing;
@@ -82,26 +81,6 @@ public sealed class Event_exchanges : IAsyncLifetime
         (await worker.ParkedAsync()).ShouldBeEmpty();
         await using var host = await HostAsync(broker);
         await Eventually.Until(async () => await letters.CountAsync(Own[0]) == 1, Desk.Soon, "the event", Ct);
-    }
-
-    [Fact]
-    public async Task Of_an_application_are_looked_for_less_and_less_often()
-    {
-        const string exchange = "Shop-OrderShipped";
-        await using var proxy = new TcpProxy(broker.Host, broker.Port);
-        var probes = 0;
-        proxy.OnRequest = block => Interlocked.Add(ref probes, block.Contains(exchange, StringComparison.Ordinal) ? 1 : 0);
-        await using var desk = await Desk.OpenAsync(proxy.Through(broker).ToString(), database);
-
-        var clock = Stopwatch.StartNew();
-        using var rhythm = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (clock.Elapsed < TimeSpan.FromSeconds(4.5) && await rhythm.WaitForNextTickAsync(Ct))
-        {
-            await desk.AcceptAsync(Event(desk, exchange));
-        }
-
-        await Eventually.Until(() => IsSentAsync(desk), Desk.Soon, "the events to be dropped", Ct);
-        probes.ShouldBeInRange(1, 1 + (int)Math.Log2(1 + clock.Elapsed.TotalSeconds));
     }
 
     private Task<Desk> HostAsync(Uri address) => Desk.OpenAsync(address.ToString(), database, endpoint: Wire.RunsEndpoint);

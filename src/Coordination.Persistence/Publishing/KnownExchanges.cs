@@ -6,14 +6,13 @@ namespace Coordination.Persistence;
 /// <summary>Caches per connection which exchanges exist, and checks a missing one again after a while. It never creates an exchange.</summary>
 internal sealed class KnownExchanges(TimeProvider clock)
 {
-    /// <summary>An event without subscribers is normal. The price of the pause is that a first subscriber misses the events until the next check.</summary>
-    private static readonly TimeSpan LongestForEvents = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
     private readonly HashSet<string> there = new(StringComparer.Ordinal);
-    private readonly MissingNames missing = new(clock);
+    private readonly Dictionary<string, long> missing = new(StringComparer.Ordinal);
 
-    public ValueTask<bool> IsThereAsync(IConnection connection, string exchange, bool isMandatory, CancellationToken cancellationToken) =>
+    public ValueTask<bool> IsThereAsync(IConnection connection, string exchange, CancellationToken cancellationToken) =>
         there.Contains(exchange) ? ValueTask.FromResult(true)
-        : missing.IsRecent(exchange, isMandatory ? MissingNames.FirstPause : LongestForEvents) ? ValueTask.FromResult(false)
+        : missing.TryGetValue(exchange, out var asked) && clock.GetElapsedTime(asked) < AskAgain ? ValueTask.FromResult(false)
         : new ValueTask<bool>(AskAsync(connection, exchange, cancellationToken));
 
     private async Task<bool> AskAsync(IConnection connection, string exchange, CancellationToken cancellationToken)
@@ -23,7 +22,7 @@ internal sealed class KnownExchanges(TimeProvider clock)
         try
         {
             await channel.ExchangeDeclarePassiveAsync(exchange, cancellationToken).ConfigureAwait(false);
-            missing.Found(exchange);
+            missing.Remove(exchange);
             there.Add(exchange);
             return true;
         }
@@ -35,7 +34,7 @@ internal sealed class KnownExchanges(TimeProvider clock)
         }
         catch (OperationInterruptedException answer) when (answer.ShutdownReason?.ReplyCode == 404)
         {
-            missing.Missed(exchange);
+            missing[exchange] = clock.GetTimestamp();
             return false;
         }
     }

@@ -94,7 +94,7 @@ internal sealed class PublishLane(IConnection connection, ConcurrentDictionary<G
     {
         try
         {
-            if (await exchanges.IsThereAsync(connection, publishing.Exchange, publishing.Message.Mandatory, over).ConfigureAwait(false))
+            if (await exchanges.IsThereAsync(connection, publishing.Exchange, over).ConfigureAwait(false))
             {
                 return true;
             }

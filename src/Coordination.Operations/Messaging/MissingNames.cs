@@ -1,9 +1,9 @@
-namespace Coordination.Persistence;
+namespace Coordination.Monitor;
 
-/// <summary>Spaces out the questions for exchanges or queues that do not exist, because the broker logs an error for each. It is not thread-safe.</summary>
+/// <summary>Spaces out the questions for queues that do not exist, because the broker logs an error for each. It is not thread-safe.</summary>
 internal sealed class MissingNames(TimeProvider clock)
 {
-    public static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private readonly Dictionary<string, (long At, int Doublings)> misses = new(StringComparer.Ordinal);
 
     /// <summary>Checks whether the name was missing too recently to ask again. The pause doubles with each miss, up to the given one.</summary>
