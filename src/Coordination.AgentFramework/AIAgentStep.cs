@@ -54,6 +54,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
         var isWorkflow = AgentTurn.IsWorkflow(session);
         // A workflow runs its agent for each response by itself, and the agent then rejects the calls that still lack theirs.
         context.SessionIfAny?.TakesOneApproval = isWorkflow;
+        context.SessionIfAny?.UnansweredCalls?.IncludesAnswered = isWorkflow;
         List<AgentResponseUpdate> updates = [];
         var prompt = new ChatMessage(ChatRole.User, input.Prompt);
         var turn = await RunAsync(conversation?.Begin(session, prompt) ?? [prompt], continues: false);
@@ -68,6 +69,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
             turn = await RunAsync([decisions], continues: isWorkflow && WorkflowResumption.Prepare(session, context.SessionIfAny, round));
         }
 
+        SettledApprovals.Remove(agent, session);
         return new AIAgentReply
         {
             Text = BadCharacters.Replace(turn.Text),
@@ -78,6 +80,7 @@ public sealed class AIAgentStep<TFactory>(TFactory factory) : IAgent<AIAgentRequ
 
         async Task<AgentTurn> RunAsync(ChatMessage[] messages, bool continues)
         {
+            SettledApprovals.Remove(agent, session);
             // Only a workflow's stream has its exceptions.
             if (factory.PublishAs is null && !isWorkflow)
             {

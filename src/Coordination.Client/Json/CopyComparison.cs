@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -100,6 +101,12 @@ internal sealed class CopyComparison
             {
                 yield return new(member.Name, member.PropertyType, member.Get!);
             }
+        }
+
+        // Its properties have only its length.
+        if (contract.Type == typeof(StringBuilder))
+        {
+            yield return new("text", typeof(string), builder => builder.ToString());
         }
 
         var isOpaque = contract is { Kind: JsonTypeInfoKind.Object, Properties.Count: 0 };

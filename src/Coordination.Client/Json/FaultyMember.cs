@@ -28,6 +28,19 @@ internal sealed class FaultyMember(Action<object?, Type> attempt, bool allowsNul
             allowsNulls: true
         ).PathIn(value, type);
 
+    /// <summary>Returns the pointers to the members whose name or text has U+0000.</summary>
+    public static IEnumerable<string> WithNul(JsonElement json, string pointer = "") =>
+        json.ValueKind switch
+        {
+            JsonValueKind.Object => json.EnumerateObject()
+                .SelectMany(member =>
+                    member.Name.Contains('\0') ? [pointer] : WithNul(member.Value, JsonPointer.Append(pointer, member.Name))
+                ),
+            JsonValueKind.Array => json.EnumerateArray().SelectMany((item, index) => WithNul(item, $"{pointer}/{index}")),
+            JsonValueKind.String when json.GetString()!.Contains('\0') => [pointer],
+            _ => [],
+        };
+
     private string PathIn(object? value, Type type)
     {
         if (value is null || enclosing.Count == AgentJson.Options.MaxDepth || !enclosing.Add(value))

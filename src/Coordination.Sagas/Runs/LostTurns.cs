@@ -24,6 +24,7 @@ internal sealed class LostTurns(IUnitOfWorkFactory units, EnvelopeFactory envelo
     private async Task<bool> ResendPageAsync(CancellationToken cancellationToken)
     {
         // The bound on the due time lets an index skip the timers.
+        var soon = TimeSpan.FromMinutes(1);
         var lost = await units.QueryAsync(
             $"""
             SELECT t.run_id, t.submission, t.sent_at, c.id, c.tenant, c.team, c.labels, {Sql.Now} AS now
@@ -31,9 +32,8 @@ internal sealed class LostTurns(IUnitOfWorkFactory units, EnvelopeFactory envelo
             WHERE t.status = 'open' AND NOT t.admitted AND t.submission IS NOT NULL AND t.sent_at < {-firstDelay:fromNow}
               AND COALESCE(t.resend_at, t.sent_at) < {Sql.Now}
               AND NOT EXISTS (SELECT 1 FROM coordination.outbox o
-                WHERE o.due_at < (SELECT {TimeSpan.FromMinutes(
-                1
-            ):fromNow}) AND o.group_id = t.run_id AND o.message_type IN ('run.submit.v1', 'run.cancel.v1'))
+                WHERE o.due_at < (SELECT {soon:fromNow})
+                  AND o.group_id = t.run_id AND o.message_type IN ('run.submit.v1', 'run.cancel.v1'))
               AND NOT EXISTS (SELECT 1 FROM coordination.own_submission_letter d WHERE d.group_id = t.run_id)
             ORDER BY t.sent_at LIMIT {PageSize}
             """,

@@ -50,9 +50,8 @@ internal sealed class OutboxClaim
         var look = $"""
             WITH RECURSIVE clock AS MATERIALIZED (SELECT {sql.Now} AS t),
             seen AS MATERIALIZED (
-                SELECT id, due_at, group_id, ordered FROM {outbox} WHERE {From(
-                hasPosition
-            )}due_at <= {Now} ORDER BY due_at, id LIMIT {seen}),
+                SELECT id, due_at, group_id, ordered FROM {outbox}
+                WHERE {From(hasPosition)}due_at <= {Now} ORDER BY due_at, id LIMIT {seen}),
             oldest AS MATERIALIZED (
                 SELECT g.group_id, g.turn, {Oldest("g", "p.id <= g.last")} AS id
                 FROM (SELECT group_id, min(due_at) AS turn, max(id) AS last FROM seen WHERE ordered GROUP BY group_id) g),
@@ -103,9 +102,8 @@ internal sealed class OutboxClaim
         $"""
             WITH clock AS MATERIALIZED (SELECT {sql.Now} AS t),
             due AS MATERIALIZED (
-                SELECT o.id FROM {outbox} o WHERE {From(hasPosition)}o.due_at <= (SELECT {sql.NowPlus(
-                $"{(looksAhead ? LongestPostponed : 0)}"
-            )})
+                SELECT o.id FROM {outbox} o
+                WHERE {From(hasPosition)}o.due_at <= (SELECT {Horizon(sql, looksAhead)})
                     AND (o.due_at <= {Now} OR (o.last_error IS NOT NULL AND o.token IS NULL))
                     AND {sql.AnyOf("o.endpoint", "@endpoints")} AND (NOT o.ordered OR NOT EXISTS (
                     SELECT 1 FROM {outbox} p WHERE p.group_id = o.group_id AND p.ordered AND p.id < o.id
@@ -115,6 +113,8 @@ internal sealed class OutboxClaim
             WHERE id IN (SELECT id FROM due)
             {Taken(sql)}
             """;
+
+    private static string Horizon(SqlDialect sql, bool looksAhead) => sql.NowPlus($"{(looksAhead ? LongestPostponed : 0)}");
 
     private static string From(bool hasPosition) => hasPosition ? "due_at >= @position AND " : "";
 

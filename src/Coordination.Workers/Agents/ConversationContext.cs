@@ -27,7 +27,7 @@ public sealed class ConversationContext
         // A provider's items can be read only after the agent's constructor has loaded the provider's SDK.
         history = new(() => new([.. start.Parts.SelectMany(part => StoredMessages.Read(part, session.Conversations))], session.Scheduler));
         storedState = session.Scheduler.TurnState is { } recorded ? recorded.Json : start.State;
-        state = new StepRecords(null) { Scheduler = session.Scheduler };
+        state = new StepRecords(null) { Scheduler = session.Scheduler, TakesNul = true };
         state.Declare(
             StateName,
             storedState is null

@@ -36,12 +36,20 @@ public sealed class SharedRecord<T>
     /// </summary>
     /// <param name="value">The new value. Null clears the record.</param>
     /// <exception cref="PermanentFailure">
-    /// The step's records would exceed 32 KB of JSON or, under strict checks, the value would not come back equal. The record keeps its value.
+    /// The step's records would exceed 32 KB of JSON, the value has U+0000 or, under strict checks, it would not come back equal. The record keeps its value.
     /// </exception>
     /// <exception cref="ArgumentException">The value cannot be written as JSON.</exception>
     public void Set(T? value)
     {
         var json = StoredValue.Write(value, $"The stored {typeof(T).Name}", records.WarnOrRefuse);
+        if (!records.TakesNul && FaultyMember.WithNul(json).FirstOrDefault() is { } pointer)
+        {
+            throw new PermanentFailure(
+                $"The record was not changed: {new ValueLoss(LossKind.Changed, pointer, typeof(T)).Phrase} contains U+0000, which no message can carry.",
+                Contracts.ReasonCode.ContractInvalid
+            );
+        }
+
         records.Change(
             Name,
             value,

@@ -16,6 +16,9 @@ internal sealed class StepRecords(IReadOnlyDictionary<string, RecordValue>? rece
     /// <summary>Null for an inline agent. The history has every read and change, so code that a replay skips keeps its changes.</summary>
     public StepScheduler? Scheduler { get; set; }
 
+    /// <summary>Whether a value may have U+0000. A conversation's state may, because it travels in no message.</summary>
+    public bool TakesNul { get; init; }
+
     /// <summary>Gets the description of a value that would not come back equal.</summary>
     public Action<string> WarnOrRefuse
     {

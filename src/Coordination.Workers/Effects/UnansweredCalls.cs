@@ -11,6 +11,9 @@ internal sealed class UnansweredCalls
     private readonly Lock gate = new();
     private readonly List<(string CallId, string Key)> calls = [];
 
+    /// <summary>Whether an answer leaves its calls listed. The history of a hosted workflow has only the text of its answer.</summary>
+    public bool IncludesAnswered { get; set; }
+
     public void Add(string callId, string key)
     {
         lock (gate)
@@ -24,7 +27,7 @@ internal sealed class UnansweredCalls
     {
         lock (gate)
         {
-            if (calls.Count > 0 && !ContentsOf<FunctionCallContent>(response.Messages).Any())
+            if (calls.Count > 0 && !IncludesAnswered && !ContentsOf<FunctionCallContent>(response.Messages).Any())
             {
                 var answered = options?.ConversationId is null ? KeysShownIn(prompt) : null;
                 calls.RemoveAll(call => answered?.Contains(call.Key) is not false);

@@ -71,9 +71,14 @@ public sealed class A_hosted_workflow
     [InlineData("concurrent", Sdk.OpenAIChat, true)]
     [InlineData("group chat", Sdk.OpenAIChat, false)]
     [InlineData("group chat", Sdk.OpenAIChat, true)]
-    public async Task Of_any_builder_goes_on_after_approvals_and_a_rejection_in_each_turn(string builder, Sdk sdk, bool onToolLoop)
+    public async Task Of_any_builder_goes_on_after_approvals_and_a_rejection_and_remembers_its_calls(
+        string builder,
+        Sdk sdk,
+        bool onToolLoop
+    )
     {
-        await using var provider = ScriptedProvider.Start(request => AnswerOfTeam(request, refunds: 2));
+        var wanted = 0;
+        await using var provider = ScriptedProvider.Start(request => AnswerOfTeam(request, wanted));
         var model = provider.Chat(sdk);
         await using var host = await StartAsync(
             null,
@@ -83,6 +88,7 @@ public sealed class A_hosted_workflow
 
         foreach (var isFirstApproved in new[] { true, false })
         {
+            wanted += 2;
             var turn = await chat.SendAsync(new() { Prompt = "Refund me." }, $"{isFirstApproved}");
             await host.AnswerAsync(turn, isFirstApproved);
             await host.AnswerAsync(turn, true);
@@ -92,7 +98,7 @@ public sealed class A_hosted_workflow
             reply.Contains("A draft.").ShouldBe(builder != "handoff");
         }
 
-        shop.Refunds.ShouldBe([1, 2, 2]);
+        shop.Refunds.ShouldBe([1, 2, 4]);
         provider.Refusals.ShouldBeEmpty();
         provider.Requests.Count.ShouldBe(8);
     }

@@ -48,6 +48,25 @@ public sealed class A_session_that_holds_messages
         (await dialog.SayAsync("yes")).ShouldBe("yes,yes,yes after 1 calls");
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Goes_on_when_the_result_of_an_approved_call_is_compacted(bool hasCompactedBefore)
+    {
+        await using var provider = ScriptedProvider.Start(Dialog.Answer);
+        AIContextProvider[] compaction =
+        [
+            new CompactionProvider(new ToolResultCompactionStrategy(CompactionTriggers.MessagesExceed(4), 2)),
+        ];
+        var dialog = new Dialog(Way.Hosted, provider.Chat(Sdk.OpenAIChat)) { Providers = hasCompactedBefore ? compaction : [] };
+        await dialog.SayAsync("Refund");
+        dialog.Providers = compaction;
+
+        await dialog.SayAsync("a");
+
+        (await dialog.SayAsync("b")).ShouldBe("Refund,a,b after 0 calls");
+        provider.Requests[^1].Body.ShouldContain("paid 500");
+        dialog.Shop.Refunds.ShouldBe([500]);
+    }
+
     [Fact]
     public async Task Leaves_no_garbage_behind_if_a_provider_rewrites_it_in_each_turn()
     {

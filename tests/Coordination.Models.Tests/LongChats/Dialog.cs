@@ -27,7 +27,7 @@ internal sealed class Dialog(Way way, IChatClient model) : IAIAgentFactory
 
     public TestAgentContext Context { get; set; } = new TestAgentContext { StrictChecks = true }.InConversation();
 
-    public AIContextProvider[] Providers { get; init; } = [];
+    public AIContextProvider[] Providers { get; set; } = [];
 
     /// <summary>Runs while a turn waits for an approval.</summary>
     public Action? Meanwhile { get; set; }

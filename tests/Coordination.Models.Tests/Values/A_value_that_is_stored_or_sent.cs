@@ -119,6 +119,20 @@ public sealed class A_value_that_is_stored_or_sent
     }
 
     [Fact]
+    public void May_have_a_null_character_in_a_conversation_s_state_but_not_in_a_record()
+    {
+        var step = new TestAgentContext().InConversation();
+        var receipt = new Receipt("r-1", "a\0b");
+
+        step.Conversation.State<Receipt>().Set(receipt);
+
+        step.NextTurn().Conversation.State<Receipt>().Value.ShouldBe(receipt);
+        var records = new StepRecords(null) { WarnOrRefuse = _ => { } };
+        records.Declare("last", new() { Version = 0 });
+        Should.Throw<PermanentFailure>(() => new SharedRecord<Receipt>("last", records).Set(receipt)).Message.ShouldContain("/note");
+    }
+
+    [Fact]
     public void Keeps_the_JSON_and_the_identity_that_earlier_releases_gave_a_stack()
     {
         var dialog = new Dialog(new(["order", "refund"]));

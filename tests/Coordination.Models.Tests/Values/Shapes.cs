@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -77,6 +78,7 @@ public static class Shapes
             Lost(new Private(Counter.At(5)), Fate.Changed, "/item/count"),
             Lost(new Scaled(new() { ["secret"] = new(5) }), Fate.Changed, @"/item/\*/cents"),
             Lost(new Paged(new(9) { 1 }), Fate.Changed, "/item/total"),
+            Lost(new Built(new("abc")), Fate.Changed, "/item/text", one => $"{one.Item}"),
             Lost(new HalfCharacter("😀"[..1]), Fate.Changed, "/item"),
             Lost(new FieldCycle(Link.Ring()), Fate.Changed, "/item(/next)+"),
             Lost(new ReadOnlySet(new HashSet<int> { 1 }), Fate.Unreadable, "/item"),
@@ -145,6 +147,8 @@ public static class Shapes
     public sealed record Scaled(Dictionary<string, Price> Item);
 
     public sealed record Paged(Page Item);
+
+    public sealed record Built(StringBuilder Item);
 
     public sealed record HalfCharacter(string Item);
 

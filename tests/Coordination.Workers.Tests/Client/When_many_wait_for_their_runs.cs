@@ -96,6 +96,7 @@ public sealed class When_many_wait_for_their_runs
             table.Columns.Add("ended_at", typeof(DateTimeOffset));
             table.Columns.Add("missing", typeof(string));
             table.Columns.Add("erased_at", typeof(DateTimeOffset));
+            table.Columns.Add("plan_hash", typeof(string));
             foreach (var run in statement.Parameters[0].Value is Guid[] many ? many.Where(Over.Contains) : [])
                 table.Rows.Add("COMPLETED", null, null, null, null, DateTimeOffset.UnixEpoch, run);
             using var reader = table.CreateDataReader();

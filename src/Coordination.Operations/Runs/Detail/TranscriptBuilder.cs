@@ -65,12 +65,12 @@ internal sealed class TranscriptBuilder(bool isErased)
             record.DurationMs
         );
 
-    /// <summary>Adds checkpoints, rejected answers and degradations. Times, ids and random numbers are left out.</summary>
+    /// <summary>Adds checkpoints, rejected answers and degradations. Times, ids, random numbers and notes for a conversation are left out.</summary>
     private void AddDecision(JournalRecord record)
     {
         if (record.Code is not null)
             entries.Add(EntryOf(record) with { Note = $"{record.Code}: {record.Detail}" });
-        else if (record.Result is not null)
+        else if (record is { Result: not null, Tool: not (JournalKind.TurnMessageTool or JournalKind.TurnCommandTool) })
             entries.Add(EntryOf(record) with { Tool = new TranscriptTool(record.Tool ?? "checkpoint") { Result = ResultOf(record) } });
     }
 
