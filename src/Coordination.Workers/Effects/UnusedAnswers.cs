@@ -6,7 +6,7 @@ namespace Coordination.Workers;
 /// Finds the answers that people have given in vain, usually because a deployment has changed a prompt. An answer other than <c>false</c> is unused if
 /// 1. the step's last execution has neither asked its question nor skipped it, with a checkpoint or a finished call;
 /// 2. no earlier execution has acted on it; and
-/// 3. no new question with the same id has taken its place.
+/// 3. the agent has not asked another question under the same id.
 /// </summary>
 internal sealed class UnusedAnswers(EffectSession session)
 {

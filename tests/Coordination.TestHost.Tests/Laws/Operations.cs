@@ -10,7 +10,7 @@ namespace Coordination.TestHost.Tests.Laws;
 /// </summary>
 internal abstract record Operation
 {
-    /// <summary>The operations that this one is made of. Shrinking tries each of them in its place.</summary>
+    /// <summary>The operations that this one is made of. The shrinker tries each of them as a replacement.</summary>
     public virtual IEnumerable<Operation> Parts => [];
 
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
