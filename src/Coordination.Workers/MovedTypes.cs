@@ -20,3 +20,12 @@ using System.Runtime.CompilerServices;
 #pragma warning restore RS0026
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.RunInfo))]
 [assembly: TypeForwardedTo(typeof(Coordination.Workers.SubmitOptions))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.DecisionUseRow))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.EffectGuardRow))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.EffectJournalRow))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.EffectRow))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.PostgresWorkersDbContext))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.RetryBudgetRow))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.SqliteWorkersDbContext))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.StepClaimRecord))]
+[assembly: TypeForwardedTo(typeof(Coordination.Workers.WorkersDbContext))]

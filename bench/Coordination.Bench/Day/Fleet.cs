@@ -64,7 +64,6 @@ internal sealed class Fleet : IAsyncDisposable
             backbone.UseRabbitMq(told["DAY_BROKER"]).UsePostgres(told["DAY_DATABASE"]);
             more(backbone);
         });
-        builder.Services.AddWorkersSchema();
         builder.Services.AddRunClient();
         return builder.Build();
     }

@@ -80,17 +80,6 @@ public static class Composition
             }
         });
         services.AddRunClient();
-        if (options.Database is null)
-        {
-            // The command `coordination` needs these tables in the file.
-            services.AddMonitorSchema();
-        }
-
-        if (options is { HostsRuns: true, HostsAgents: false })
-        {
-            // Makes the tables of workers in other processes too.
-            services.AddWorkersSchema();
-        }
     }
 
     private static void AddOutsideWorld(IServiceCollection services, DataFolder data)

@@ -36,9 +36,7 @@ internal static class Backbone
                         ConsensusFile.Read(file, consensus);
                 })
         );
-        // Agents run elsewhere; their table belongs to the same database.
-        services.AddWorkersSchema();
-        // What commands do is kept in its tables, whether or not somebody looks.
+        // A migration also renews the rights of teams.
         services.AddMonitorSchema();
         services.Configure<OutboxOptions>(settings.Configuration.GetSection(SettingNames.Outbox));
     }

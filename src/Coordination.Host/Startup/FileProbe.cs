@@ -1,7 +1,7 @@
 using Coordination.Host.CommandLine;
 using Coordination.Host.Settings;
-using Coordination.Monitor;
 using Coordination.Persistence;
+using Coordination.Sagas.Runs;
 using Microsoft.Data.Sqlite;
 
 namespace Coordination.Host.Startup;
@@ -72,11 +72,10 @@ internal static class FileProbe
             return new(ExitCode.Usage, $"{file} is not a Coordination database: it has none of the tables.");
         return new(
             ExitCode.PendingMigrations,
-            await HasAsync(MonitorDbContext.Module)
+            await HasAsync(RunsDbContext.Module)
                 ? $"{file} is older than this command: {pending.Count} migration(s) are missing, the first is {pending[0].Module}/{pending[0].Migration}. "
                     + "Use the command of the application's version, or upgrade the application and start it."
-                : $"{file} lacks the monitor's tables, which commands need for their views and the audit log. Start the application with its monitor, "
-                    + "or with services.AddMonitorSchema() from the package Coordination.Monitor.",
+                : $"{file} has no tables of runs, which commands need for their views and the audit log. Its application does not call AddRuns().",
             [.. pending]
         );
 

@@ -35,6 +35,8 @@ public static class MonitorRegistration
         return services;
     }
 
-    /// <summary>Adds the monitor's tables and views to the program's schema, for a process that migrates without serving it.</summary>
+    /// <summary>
+    /// Adds all tables to the program's schema, which <c>AddRuns</c> does too, and has a migration renew the rights of teams.
+    /// </summary>
     public static IServiceCollection AddMonitorSchema(this IServiceCollection services) => services.AddOperationsSchema();
 }

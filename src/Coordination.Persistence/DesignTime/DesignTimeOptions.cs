@@ -1,10 +1,9 @@
 using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Design;
 
 namespace Coordination.Persistence;
 
-/// <summary>Context options for <c>dotnet ef migrations add</c>, which never connects. A module's design-time factories are one line each with it.</summary>
+/// <summary>Context options that never connect, for the design-time factory of an application's own module.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DesignTimeOptions
 {
@@ -19,16 +18,4 @@ public static class DesignTimeOptions
         new DbContextOptionsBuilder<TContext>()
             .UseSqlite("Data Source=design.db", o => o.MigrationsHistoryTable(SchemaModule.HistoryTable(module)))
             .Options;
-}
-
-internal sealed class PostgresMessagingDesign : IDesignTimeDbContextFactory<PostgresMessagingDbContext>
-{
-    public PostgresMessagingDbContext CreateDbContext(string[] args) =>
-        new(DesignTimeOptions.Postgres<PostgresMessagingDbContext>(SchemaModule.Messaging));
-}
-
-internal sealed class SqliteMessagingDesign : IDesignTimeDbContextFactory<SqliteMessagingDbContext>
-{
-    public SqliteMessagingDbContext CreateDbContext(string[] args) =>
-        new(DesignTimeOptions.Sqlite<SqliteMessagingDbContext>(SchemaModule.Messaging));
 }

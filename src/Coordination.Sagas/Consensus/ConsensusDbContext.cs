@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using Coordination.Persistence;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Design;
 
 namespace Coordination.Sagas.Consensus;
 
@@ -42,10 +41,6 @@ public abstract class ConsensusDbContext(DbContextOptions options) : ModuleDbCon
             ballot.HasKey(x => x.CorrelationId);
             ballot.Property(x => x.CorrelationId).HasColumnName("ballot_id").ValueGeneratedNever();
             ballot.Ignore(x => x.IsNothing);
-            // Like a run's: on a column that never changes, so that every vote's update stays within its page.
-            ballot.HasIndex(x => x.OpenedAt);
-            // Ballots that are not decided, few among all there ever were. Votes leave status and opened_at alone: their updates stay within the page as before.
-            ballot.HasIndex(x => new { x.OpenedAt, x.CorrelationId }, "ix_ballot_undecided").HasFilter("status <> 'Decided'");
             WrittenOnce(ballot, NeverChanged);
         });
         model.Entity<BallotRecordRow>(line =>
@@ -64,7 +59,6 @@ public abstract class ConsensusDbContext(DbContextOptions options) : ModuleDbCon
             rejection.ToTable("ballot_rejection");
             rejection.HasKey(x => x.MessageId);
             rejection.Property(x => x.MessageId).ValueGeneratedNever();
-            rejection.HasIndex(x => x.BallotId);
         });
         model.Entity<VoterCompetenceRow>(competence =>
         {
@@ -86,15 +80,3 @@ public sealed class PostgresConsensusDbContext(DbContextOptions<PostgresConsensu
 /// <summary>The tables of ballots on SQLite.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteConsensusDbContext(DbContextOptions<SqliteConsensusDbContext> options) : ConsensusDbContext(options);
-
-internal sealed class PostgresConsensusDesign : IDesignTimeDbContextFactory<PostgresConsensusDbContext>
-{
-    public PostgresConsensusDbContext CreateDbContext(string[] args) =>
-        new(DesignTimeOptions.Postgres<PostgresConsensusDbContext>(ConsensusDbContext.Module));
-}
-
-internal sealed class SqliteConsensusDesign : IDesignTimeDbContextFactory<SqliteConsensusDbContext>
-{
-    public SqliteConsensusDbContext CreateDbContext(string[] args) =>
-        new(DesignTimeOptions.Sqlite<SqliteConsensusDbContext>(ConsensusDbContext.Module));
-}

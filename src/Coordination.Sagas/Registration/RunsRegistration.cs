@@ -6,6 +6,7 @@ using Coordination.Sagas.Locks;
 using Coordination.Sagas.Registry;
 using Coordination.Sagas.Runs;
 using Coordination.Sagas.Schedules;
+using Coordination.Sagas.Schema;
 using MassTransit;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -16,7 +17,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers the services that host runs.</summary>
 public static class RunsRegistration
 {
-    /// <summary>Adds the run saga, the registry of agent types and their tables to this process.</summary>
+    /// <summary>Adds the run saga and the registry of agent types to this process, and all tables to its schema.</summary>
     public static CoordinationBuilder AddRuns(this CoordinationBuilder builder, Action<RunsOptions>? configure = null)
     {
         var settings = new RunsOptions();
@@ -33,7 +34,7 @@ public static class RunsRegistration
             )
         );
 
-        builder.Services.AddSchemaModule<RunsDbContext, PostgresRunsDbContext, SqliteRunsDbContext>(RunsDbContext.Module);
+        builder.Services.AddFullSchema();
         builder.Services.TryAddSingleton<RunMetrics>();
         builder.Services.TryAddSingleton<EndsHere>();
         builder.Services.TryAddSingleton<StopStore>();

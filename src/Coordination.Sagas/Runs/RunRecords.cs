@@ -21,18 +21,6 @@ public sealed class RunJoinRecord
     public DateTimeOffset At { get; set; }
 }
 
-/// <summary>The position of a child run in its tree.</summary>
-internal sealed class RunChildRecord
-{
-    public Guid RunId { get; set; }
-    public Guid ParentRunId { get; set; }
-
-    public Guid RootRunId { get; set; }
-
-    /// <summary>Levels below the root run, from 1.</summary>
-    public int Depth { get; set; }
-}
-
 /// <summary>A submission that was refused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunRejectionRecord
@@ -94,33 +82,6 @@ public sealed class AgentTypeRecord
 
     /// <summary>The number of runs below the root run up to which its steps may start child runs; null means the host's limit.</summary>
     public int? CalledRuns { get; set; }
-}
-
-/// <summary>A contract that some agent of a type has announced; plans may name it from then on.</summary>
-internal sealed class AgentContractRecord
-{
-    public required string AgentType { get; set; }
-    public required string Contract { get; set; }
-}
-
-/// <summary>A command to an external worker that has no reply yet.</summary>
-internal sealed class AgentOrderRecord
-{
-    /// <summary>The token of the delayed message while the command is held.</summary>
-    public Guid Token { get; set; }
-    public required string AgentType { get; set; }
-
-    /// <summary>The agent's timeout, counted from when the command is sent.</summary>
-    public long TimeMs { get; set; }
-
-    /// <summary>Null while the command waits for capacity in the window.</summary>
-    public DateTimeOffset? SentAt { get; set; }
-    public DateTimeOffset CreatedAt { get; set; }
-
-    /// <summary>With <see cref="Tenant"/> and <see cref="FairnessKey"/>, the command's <see cref="Lane"/>.</summary>
-    public int TurnRank { get; set; }
-    public required string Tenant { get; set; }
-    public required string FairnessKey { get; set; }
 }
 
 /// <summary>One process that hosts an agent type, as of its last announcement.</summary>

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using Coordination.Persistence;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Design;
 
 namespace Coordination.Sagas.Runs;
 
@@ -51,8 +50,6 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
             run.HasKey(x => x.CorrelationId);
             run.Property(x => x.CorrelationId).HasColumnName("run_id").ValueGeneratedNever();
             run.Ignore(x => x.IsNothing);
-            // The only index besides the key: on a column that never changes, so that every step's update stays within its page.
-            run.HasIndex(x => x.AcceptedAt);
             WrittenOnce(run, NeverChanged);
         });
         model.Entity<RunScopeRecord>(scope =>
@@ -70,23 +67,12 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
             join.ToTable("run_join");
             join.HasKey(x => x.RunId);
             join.Property(x => x.RunId).ValueGeneratedNever();
-            join.HasIndex(x => x.JoinedRunId);
-        });
-        model.Entity<RunChildRecord>(child =>
-        {
-            child.ToTable("run_child");
-            child.HasKey(x => x.RunId);
-            child.Property(x => x.RunId).ValueGeneratedNever();
-            child.HasIndex(x => x.ParentRunId);
-            child.HasIndex(x => x.RootRunId);
         });
         model.Entity<RunRejectionRecord>(rejection =>
         {
             rejection.ToTable("run_rejection");
             rejection.HasKey(x => x.MessageId);
             rejection.Property(x => x.MessageId).ValueGeneratedNever();
-            rejection.HasIndex(x => x.RunId);
-            rejection.HasIndex(x => x.At);
         });
         model.Entity<RunHistoryRecord>(history =>
         {
@@ -98,21 +84,6 @@ public abstract class RunsDbContext(DbContextOptions options) : ModuleDbContext(
             type.ToTable("agent_type");
             type.HasKey(x => x.AgentType);
             type.Property<string?>("McpServers");
-        });
-        model.Entity<AgentContractRecord>(contract =>
-        {
-            contract.ToTable("agent_contract");
-            contract.HasKey(x => new { x.AgentType, x.Contract });
-        });
-        model.Entity<AgentOrderRecord>(order =>
-        {
-            order.ToTable("agent_order");
-            order.HasKey(x => x.Token);
-            order.HasIndex(x => new { x.AgentType, x.CreatedAt }, "ix_agent_order_held").HasFilter("sent_at IS NULL");
-            order
-                .HasIndex(["AgentType", "TurnRank", "Tenant", "FairnessKey", "CreatedAt"], "ix_agent_order_lane")
-                .HasFilter("sent_at IS NULL");
-            order.HasIndex(x => x.AgentType, "ix_agent_order_sent").HasFilter("sent_at IS NOT NULL");
         });
         model.Entity<AgentInstanceRecord>(instance =>
         {
@@ -130,14 +101,3 @@ public sealed class PostgresRunsDbContext(DbContextOptions<PostgresRunsDbContext
 /// <summary>The tables of runs on SQLite.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteRunsDbContext(DbContextOptions<SqliteRunsDbContext> options) : RunsDbContext(options);
-
-internal sealed class PostgresRunsDesign : IDesignTimeDbContextFactory<PostgresRunsDbContext>
-{
-    public PostgresRunsDbContext CreateDbContext(string[] args) =>
-        new(DesignTimeOptions.Postgres<PostgresRunsDbContext>(RunsDbContext.Module));
-}
-
-internal sealed class SqliteRunsDesign : IDesignTimeDbContextFactory<SqliteRunsDbContext>
-{
-    public SqliteRunsDbContext CreateDbContext(string[] args) => new(DesignTimeOptions.Sqlite<SqliteRunsDbContext>(RunsDbContext.Module));
-}

@@ -50,30 +50,6 @@ public sealed class OutboxRecord
     public string? Failures { get; set; }
 }
 
-/// <summary>A team and the rights of its programs.</summary>
-internal sealed class TeamRecord
-{
-    public required string Name { get; set; }
-    public required string Tenant { get; set; }
-
-    /// <summary>The team's agent types, separated by commas.</summary>
-    public required string Agents { get; set; }
-
-    /// <summary>The team's voter types, separated by commas.</summary>
-    public required string Voters { get; set; }
-    public bool ForPeople { get; set; }
-
-    /// <summary>The prefixes of the team's lock and record names, separated by commas.</summary>
-    public string? Locks { get; set; }
-
-    /// <summary>The event types that the team may emit, separated by commas.</summary>
-    public string? Publishes { get; set; }
-
-    /// <summary>The event types that the team receives, separated by commas.</summary>
-    public string? Subscribes { get; set; }
-    public DateTimeOffset ChangedAt { get; set; }
-}
-
 /// <summary>A message that could not be handled (<c>in</c>) or delivered (<c>out</c>).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DeadLetterRecord
@@ -126,21 +102,4 @@ public sealed class RedeliveryRecord
 
     /// <summary>A bounded list of unfinished deliveries as JSON.</summary>
     public string? Failures { get; set; }
-}
-
-/// <summary>A chunk of a large value that a run's messages reference by its hash.</summary>
-internal sealed class StoredBodyRecord
-{
-    public Guid RunId { get; set; }
-
-    /// <summary>SHA-256 of the whole value in hexadecimal digits.</summary>
-    public required string Hash { get; set; }
-
-    /// <summary>The chunk's index, from 0.</summary>
-    public int Piece { get; set; }
-    public required byte[] Bytes { get; set; }
-
-    /// <summary>True for a step's input or output, false for a journal value.</summary>
-    public bool IsPayload { get; set; }
-    public DateTimeOffset StoredAt { get; set; }
 }

@@ -17,7 +17,7 @@ public abstract class ModuleDbContext(DbContextOptions options) : DbContext(opti
     /// <summary>True for PostgreSQL, false for SQLite.</summary>
     protected bool IsPostgres => Database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
 
-    /// <summary>Declares tables, keys and indexes. Names not set here become snake_case.</summary>
+    /// <summary>Maps the entities to tables. Names not set here become snake_case.</summary>
     protected abstract void DefineModel(ModelBuilder model);
 
     /// <summary>Columns that only an insertion writes: an update leaves them out.</summary>

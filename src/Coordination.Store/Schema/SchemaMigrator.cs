@@ -40,12 +40,13 @@ public sealed class SchemaMigrator
         }
 
         await using var exclusive = await database.LockForMigrationAsync(cancellationToken);
+
+        // A module's creation script is one transaction. In a database that is in use, its locks could deadlock with running work.
+        var isNew = (await database.AppliedAsync(SchemaModule.HistoryTable(SchemaModule.Messaging), cancellationToken)).Count == 0;
         foreach (var module in modules)
         {
-            var applied = await database.AppliedAsync(SchemaModule.HistoryTable(module.Name), cancellationToken);
-            if (applied.Count == 0 && module.StatementsFor(database) is { } statements)
+            if (isNew && CreationScript.Of(module, database) is { } statements)
             {
-                // Use the pregenerated SQL: EF Core would build the model of each migration, which adds a second to every first start.
                 foreach (var migration in module.MigrationsFor(database))
                 {
                     progress?.Report(new SchemaStep(module.Name, migration));

@@ -32,20 +32,6 @@ internal sealed record SchemaModule(string Name, Func<StoreDatabase, ModuleDbCon
                 .OfType<string>()
                 .Order(StringComparer.Ordinal),
         ];
-
-    /// <summary>Returns the SQL that applies all migrations to an empty database, or null if the module has no such script.</summary>
-    public string? StatementsFor(StoreDatabase database)
-    {
-        var context = ContextOf(database);
-        using var resource = context.Assembly.GetManifestResourceStream($"{context.Name}.sql");
-        if (resource is null)
-        {
-            return null;
-        }
-
-        using var reader = new StreamReader(resource);
-        return reader.ReadToEnd();
-    }
 }
 
 /// <summary>Registers the tables of a module.</summary>

@@ -32,7 +32,7 @@ internal static class TestHostServices
             configure(coordination);
             AddEngine(coordination, database);
         });
-        services.AddWorkersSchema().AddRunClient();
+        services.AddRunClient();
         foreach (
             var agent in services.Where(one => !one.IsKeyedService).Select(one => one.ImplementationInstance).OfType<AgentRegistration>()
         )

@@ -142,7 +142,7 @@ public static class WorkerServiceCollectionExtensions
     /// <summary>Adds <see cref="RunClient"/>, <see cref="EffectClient"/> and <see cref="BallotClient"/>.</summary>
     public static IServiceCollection AddRunClient(this IServiceCollection services) => services.AddClients();
 
-    /// <summary>Adds the workers' tables to the program's schema, for a process that migrates without hosting agents.</summary>
+    /// <summary>Adds the workers' tables to the program's schema, which <c>AddAgent</c> and <c>AddRuns</c> do too.</summary>
     public static IServiceCollection AddWorkersSchema(this IServiceCollection services) =>
         services.AddSchemaModule<PostgresWorkersDbContext, SqliteWorkersDbContext>(WorkersDbContext.Module);
 

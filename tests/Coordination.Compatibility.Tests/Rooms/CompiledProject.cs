@@ -18,7 +18,7 @@ internal sealed partial class CompiledProject
         foreach (var file in Directory.EnumerateFiles(sources, "*.cs", SearchOption.AllDirectories))
         {
             var place = Path.GetRelativePath(sources, file).Split(Path.DirectorySeparatorChar);
-            if (place[0] is "Migrations" or "obj" or "web")
+            if (place[0] is "obj" or "web")
                 continue;
             var folder = listed.Contains(string.Join('/', place[..^1])) ? string.Join('/', place[..^1]) : place[0];
             foreach (Match type in Declaration().Matches(File.ReadAllText(file)))

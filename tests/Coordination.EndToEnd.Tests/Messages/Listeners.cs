@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Coordination.Contracts.V1;
-using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
@@ -56,7 +55,6 @@ internal sealed class Listeners : IAsyncDisposable
                 "listener",
                 agent => (agent.Concurrency, agent.WaitInPlace, agent.StrictReplay) = (32, TimeSpan.Zero, strictReplay)
             );
-        builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         configure?.Invoke(builder.Services);
         fleet.host = builder.Build();
         await fleet.Get<IServiceProvider>().MigrateFromTemplateAsync(Token);

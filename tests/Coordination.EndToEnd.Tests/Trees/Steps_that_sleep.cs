@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Testing;
 using Coordination.Workers;
@@ -154,7 +153,6 @@ public sealed class Steps_that_sleep : IDisposable
             backbone.AddRuns().AddConsensus();
         });
         builder.Services.AddSingleton(effects).AddAgent<Sleeper>("sleeper", agent => agent.Concurrency = 1);
-        builder.Services.AddSchemaModule<PostgresMonitorDbContext, SqliteMonitorDbContext>(MonitorDbContext.Module);
         var host = builder.Build();
         await host.Services.MigrateFromTemplateAsync(Token);
         await host.StartAsync(Token);

@@ -103,7 +103,7 @@ public abstract class Application : IAsyncLifetime
             configure(coordination);
             coordination.AddRuns().AddConsensus(Policies);
         });
-        builder.Services.AddRunClient().AddMonitorSchema();
+        builder.Services.AddRunClient();
         builder.Services.AddAgent<Asker>("asker").AddAgent<Mailer>("mailer").AddAgent<Payer>("payer");
         foreach (var voter in Voters)
             builder.Services.AddVoter<Voter>(voter);

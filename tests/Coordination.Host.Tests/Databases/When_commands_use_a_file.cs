@@ -183,8 +183,8 @@ public sealed class When_commands_use_a_file(When_commands_use_a_file.Embedded a
     }
 
     [Theory]
-    [InlineData("runs", "is older than this command")]
-    [InlineData("monitor", "AddMonitorSchema")]
+    [InlineData("monitor", "is older than this command")]
+    [InlineData("runs", "AddRuns()")]
     public async Task An_outdated_file_is_not_migrated(string module, string cause)
     {
         var file = application.PathOf($"{module}.db");

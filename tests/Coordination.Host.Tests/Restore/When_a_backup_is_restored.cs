@@ -169,7 +169,6 @@ public abstract class When_a_backup_is_restored : IAsyncLifetime
         var (builder, connect) = (Generic.CreateEmptyApplicationBuilder(null), await ConnectAsync());
         builder.Services.AddCoordination(parts => connect(parts).AddRuns());
         builder.Services.AddErasureClient().AddSingleton(bank).AddAgent<Clerk>("clerk");
-        builder.Services.AddMonitorSchema();
         host = builder.Build();
         await host.StartAsync(Cancel);
     }

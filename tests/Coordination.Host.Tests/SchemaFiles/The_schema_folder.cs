@@ -52,7 +52,7 @@ public sealed class The_schema_folder
         await using var provider = services.AddLogging().AddCoordinationMonitor().BuildServiceProvider();
         await provider.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Ct);
         var database = provider.GetRequiredService<StoreDatabase>();
-        return string.Join('\n', provider.GetServices<SchemaModule>().Select(module => module.StatementsFor(database)));
+        return string.Join('\n', provider.GetServices<SchemaModule>().Select(module => CreationScript.Of(module, database)));
     }
 
     private static void ShouldMatch(string store, List<Definition> definitions, [CallerFilePath] string here = "")

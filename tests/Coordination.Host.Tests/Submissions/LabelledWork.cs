@@ -30,7 +30,7 @@ public sealed class LabelledWork : IAsyncLifetime
     {
         var builder = Generic.CreateEmptyApplicationBuilder(null);
         builder.Services.AddCoordination(coordination => coordination.UseInMemory().UseSqlite(Database).AddRuns().AddConsensus(Policies));
-        builder.Services.AddRunClient().AddMonitorSchema().AddAgent<Clerk>("clerk");
+        builder.Services.AddRunClient().AddAgent<Clerk>("clerk");
         foreach (var voter in Voters)
             builder.Services.AddVoter<Voter>(voter);
         host = builder.Build();

@@ -228,7 +228,6 @@ public sealed class When_an_agent_awaits_a_vote(When_an_agent_awaits_a_vote.Insu
                 );
             foreach (var voter in voters)
                 builder.Services.AddVoter<Voter>(voter);
-            builder.Services.AddMonitorSchema();
             builder.Services.ConfigureWorkers(workers => workers.PollInterval = TimeSpan.FromMilliseconds(50));
             host = builder.Build();
             await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync(cancellationToken: Cancel);

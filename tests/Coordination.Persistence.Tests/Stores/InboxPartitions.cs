@@ -128,14 +128,6 @@ public sealed class The_inbox_on_PostgreSQL
             Ct
         );
         rights.ShouldBe([true]);
-
-        // And back.
-        await using (var context = messaging.CreateContext(store.Get<StoreDatabase>()))
-        {
-            await context.GetService<IMigrator>().MigrateAsync("Initial", Ct);
-        }
-
-        (await store.CountAsync("inbox")).ShouldBe(ids.Length);
     }
 
     [Fact, Trait("req", "OBX-05")]

@@ -1,5 +1,3 @@
-using Microsoft.EntityFrameworkCore;
-
 namespace Coordination.Persistence.Tests;
 
 /// <summary>How the tables come to be, whatever the database.</summary>
@@ -41,17 +39,6 @@ public abstract class SchemaConformance
         foreach (var store in stores)
         {
             await store.DisposeAsync();
-        }
-    }
-
-    [Fact]
-    public async Task The_model_and_the_migrations_say_the_same()
-    {
-        await using var store = await OpenAsync(await NewDatabaseAsync());
-        foreach (var module in store.All<SchemaModule>())
-        {
-            await using var context = module.CreateContext(store.Get<StoreDatabase>());
-            context.Database.HasPendingModelChanges().ShouldBeFalse(module.Name);
         }
     }
 

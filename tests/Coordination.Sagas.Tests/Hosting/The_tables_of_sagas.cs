@@ -11,15 +11,21 @@ public sealed class The_tables_of_sagas
     [Fact]
     public void A_runs_columns_are_those_of_the_model_on_both_databases()
     {
-        Same(RunsDbContext.Table, new PostgresRunsDesign().CreateDbContext([]));
-        Same(RunsDbContext.Table, new SqliteRunsDesign().CreateDbContext([]));
+        Same(RunsDbContext.Table, new PostgresRunsDbContext(DesignTimeOptions.Postgres<PostgresRunsDbContext>(RunsDbContext.Module)));
+        Same(RunsDbContext.Table, new SqliteRunsDbContext(DesignTimeOptions.Sqlite<SqliteRunsDbContext>(RunsDbContext.Module)));
     }
 
     [Fact]
     public void A_ballots_columns_are_those_of_the_model_on_both_databases()
     {
-        Same(ConsensusDbContext.Table, new PostgresConsensusDesign().CreateDbContext([]));
-        Same(ConsensusDbContext.Table, new SqliteConsensusDesign().CreateDbContext([]));
+        Same(
+            ConsensusDbContext.Table,
+            new PostgresConsensusDbContext(DesignTimeOptions.Postgres<PostgresConsensusDbContext>(ConsensusDbContext.Module))
+        );
+        Same(
+            ConsensusDbContext.Table,
+            new SqliteConsensusDbContext(DesignTimeOptions.Sqlite<SqliteConsensusDbContext>(ConsensusDbContext.Module))
+        );
     }
 
     private static void Same<T>(SagaTable<T> table, DbContext context)

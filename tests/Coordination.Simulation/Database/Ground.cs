@@ -1,5 +1,6 @@
 using Coordination.Persistence;
 using Coordination.Sagas.Runs;
+using Coordination.Sagas.Schema;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -73,8 +74,7 @@ internal sealed class Ground : IDisposable
         services.AddSqliteStore(options => options.Path = template);
         services.AddLogging();
         services.AddSingleton<PersistenceMetrics>();
-        services.AddSchemaModule<RunsDbContext, PostgresRunsDbContext, SqliteRunsDbContext>(RunsDbContext.Module);
-        services.AddWorkersSchema();
+        services.AddFullSchema();
         await using (var provider = services.BuildServiceProvider())
         {
             await provider.GetRequiredService<SchemaMigrator>().MigrateAsync();

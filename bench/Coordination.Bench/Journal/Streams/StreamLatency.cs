@@ -88,7 +88,6 @@ internal static class StreamLatency
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddCoordination(c => c.UseRabbitMq(broker.ToString()).UsePostgres(database).AddRuns());
-        builder.Services.AddWorkersSchema();
         using var host = builder.Build();
         await host.Services.GetRequiredService<SchemaMigrator>().MigrateAsync();
     }

@@ -1,0 +1,1 @@
+ALTER TABLE coordination.step_claim ADD wakes integer NOT NULL DEFAULT 0;

@@ -1,0 +1,1 @@
+ALTER TABLE "step_claim" ADD "wakes" INTEGER NOT NULL DEFAULT 0;

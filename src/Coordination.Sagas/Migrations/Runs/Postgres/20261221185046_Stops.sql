@@ -1,0 +1,1 @@
+ALTER TABLE coordination.run ADD stood_until timestamp with time zone;

@@ -1,0 +1,1 @@
+ALTER TABLE "run" ADD "stood_until" INTEGER NULL;

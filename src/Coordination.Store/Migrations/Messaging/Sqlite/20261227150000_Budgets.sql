@@ -1,0 +1,68 @@
+--- Prices, budgets and the ledger of paid calls. Every installation has this module, so hosts and workers can both rely
+--- on them.
+CREATE TABLE model_price (model TEXT PRIMARY KEY, price TEXT NOT NULL, changed_at INTEGER NOT NULL, changed_by TEXT NOT NULL);
+
+-- The sums are those of the current period. A raise, a new setting and a new period increment the revision.
+CREATE TABLE budget (
+    id TEXT PRIMARY KEY, period TEXT, period_start INTEGER, period_end INTEGER, mode TEXT NOT NULL, is_strict INTEGER NOT NULL,
+    limit_usd INTEGER, limit_tokens INTEGER, spent_usd INTEGER NOT NULL, spent_tokens INTEGER NOT NULL, reserved_usd INTEGER NOT NULL, reserved_tokens INTEGER NOT NULL,
+    unknown_calls INTEGER NOT NULL, revision INTEGER NOT NULL, changed_at INTEGER NOT NULL, changed_by TEXT NOT NULL);
+CREATE INDEX ix_budget_period ON budget (id) WHERE period IS NOT NULL;
+CREATE INDEX ix_budget_changed_at ON budget (changed_at);
+
+CREATE TABLE budget_wait (
+    run_id TEXT NOT NULL, step_id TEXT NOT NULL, budget_id TEXT NOT NULL, revision INTEGER NOT NULL, agent_type TEXT NOT NULL, unpriced_model TEXT,
+    since INTEGER NOT NULL, PRIMARY KEY (run_id, step_id, budget_id));
+CREATE INDEX ix_budget_wait_budget_id ON budget_wait (budget_id, since);
+
+-- One row for each paid call: charged, then begun with its intent, then ended with its outcome, or void if it cost nothing.
+CREATE TABLE spend (
+    id INTEGER PRIMARY KEY AUTOINCREMENT, run_id TEXT NOT NULL, step_id TEXT NOT NULL, attempt integer NOT NULL, epoch INTEGER NOT NULL, effect_key TEXT NOT NULL,
+    at INTEGER NOT NULL, state TEXT NOT NULL, settled INTEGER NOT NULL DEFAULT FALSE, agent_type TEXT, tenant TEXT, model TEXT,
+    budgets TEXT, charged_usd INTEGER, charged_tokens INTEGER, outcome_seq INTEGER, usd INTEGER, tokens INTEGER);
+CREATE INDEX ix_spend_run_id ON spend (run_id, outcome_seq);
+CREATE INDEX ix_spend_at ON spend (at);
+CREATE INDEX ix_spend_unsettled ON spend (id) WHERE NOT settled;
+
+CREATE TABLE spend_day (
+    day INTEGER NOT NULL, tenant TEXT NOT NULL, team TEXT NOT NULL, agent_type TEXT NOT NULL, owner TEXT NOT NULL, requester TEXT NOT NULL, model TEXT NOT NULL,
+    usd INTEGER NOT NULL, tokens INTEGER NOT NULL, calls INTEGER NOT NULL, unknown_calls INTEGER NOT NULL, estimated_calls INTEGER NOT NULL,
+    PRIMARY KEY (day, tenant, team, agent_type, owner, requester, model));
+
+-- The runs and ballots that a step has caused. A chain is a run that no step submitted, with everything that it causes.
+CREATE TABLE run_chain (
+    run_id TEXT PRIMARY KEY, origin_run_id TEXT NOT NULL, chain_id TEXT NOT NULL, kind TEXT NOT NULL, requester TEXT NOT NULL,
+    submitter TEXT, streak integer NOT NULL, at INTEGER NOT NULL);
+CREATE INDEX ix_run_chain_origin_run_id ON run_chain (origin_run_id);
+CREATE INDEX ix_run_chain_at ON run_chain (at);
+
+-- Settled sums. The scope is own, total (with child runs and votes) or chain (with detached runs too).
+CREATE TABLE run_cost (
+    run_id TEXT NOT NULL, scope TEXT NOT NULL, usd INTEGER NOT NULL, tokens INTEGER NOT NULL, calls INTEGER NOT NULL, unknown_calls INTEGER NOT NULL,
+    estimated_calls INTEGER NOT NULL, changed_at INTEGER NOT NULL, PRIMARY KEY (run_id, scope));
+CREATE INDEX ix_run_cost_changed_at ON run_cost (changed_at);
+
+CREATE TABLE spend_alert (
+    id TEXT PRIMARY KEY, kind TEXT NOT NULL, budget_id TEXT, revision INTEGER, run_id TEXT, agent_type TEXT, message TEXT NOT NULL,
+    raised_at INTEGER NOT NULL, logged INTEGER NOT NULL);
+CREATE INDEX ix_spend_alert_raised_at ON spend_alert (raised_at);
+CREATE INDEX ix_spend_alert_new ON spend_alert (id) WHERE NOT logged;
+
+CREATE VIEW coord_v1_spend AS
+SELECT day, tenant, NULLIF(team, '') AS team, agent_type, NULLIF(owner, '') AS owner, NULLIF(requester, '') AS requester, model,
+       usd AS cost_micro_usd, tokens, calls, unknown_calls, estimated_calls
+FROM spend_day;
+
+CREATE VIEW coord_v1_run_costs AS
+SELECT run_id, scope, usd AS cost_micro_usd, tokens, calls, unknown_calls, estimated_calls, changed_at FROM run_cost;
+
+CREATE VIEW coord_v1_spend_alerts AS
+SELECT a.id, a.kind, a.budget_id, a.run_id, a.agent_type, a.message, a.raised_at,
+       CASE WHEN a.budget_id IS NULL THEN a.raised_at > CAST((unixepoch('subsec') - 86400) * 1000000 AS INTEGER)
+            WHEN b.id IS NULL OR b.revision <> a.revision THEN FALSE
+            WHEN a.kind = 'budget-held' THEN EXISTS (SELECT 1 FROM budget_wait w WHERE w.budget_id = b.id)
+            WHEN a.kind = 'budget-warning' AND EXISTS (SELECT 1 FROM spend_alert o
+                WHERE o.id IN ('budget-held ' || b.id || ' ' || b.revision, 'budget-exceeded ' || b.id || ' ' || b.revision)) THEN FALSE
+            WHEN b.period IS NULL THEN a.raised_at > CAST((unixepoch('subsec') - 86400) * 1000000 AS INTEGER)
+            ELSE b.period_end > CAST(unixepoch('subsec') * 1000000 AS INTEGER) END AS is_open
+FROM spend_alert a LEFT JOIN budget b ON b.id = a.budget_id;

@@ -1,0 +1,17 @@
+--- Adds conversations and their turns.
+CREATE TABLE conversation (
+    id TEXT NOT NULL PRIMARY KEY, tenant TEXT NOT NULL, team TEXT NOT NULL, agent_type TEXT NOT NULL, key TEXT NOT NULL,
+    last_turn INTEGER NOT NULL DEFAULT 0, settled_turn INTEGER NOT NULL DEFAULT 0,
+    history_from INTEGER NOT NULL DEFAULT 0, history_bytes INTEGER NOT NULL DEFAULT 0, state TEXT, state_turn INTEGER NOT NULL DEFAULT 0,
+    labels TEXT NOT NULL DEFAULT '[]', created_at INTEGER NOT NULL, active_at INTEGER NOT NULL);
+CREATE UNIQUE INDEX ix_conversation_key ON conversation (tenant, team, agent_type, key);
+CREATE INDEX ix_conversation_active_at ON conversation (active_at);
+
+CREATE TABLE conversation_turn (
+    conversation_id TEXT NOT NULL, number INTEGER NOT NULL, run_id TEXT NOT NULL, message_id TEXT NOT NULL,
+    status TEXT NOT NULL DEFAULT 'open', admitted INTEGER NOT NULL DEFAULT 0, sent_at INTEGER NOT NULL, ended_at INTEGER,
+    attempt INTEGER, replaces INTEGER NOT NULL DEFAULT 0, added TEXT, state TEXT, input TEXT NOT NULL, reply TEXT,
+    PRIMARY KEY (conversation_id, number));
+CREATE UNIQUE INDEX ix_conversation_turn_run_id ON conversation_turn (run_id);
+CREATE UNIQUE INDEX ix_conversation_turn_message_id ON conversation_turn (message_id, conversation_id);
+CREATE INDEX ix_conversation_turn_open ON conversation_turn (conversation_id, number) WHERE status = 'open';
