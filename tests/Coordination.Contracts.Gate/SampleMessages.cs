@@ -492,6 +492,7 @@ public static class SampleMessages
                 Tools = new Dictionary<string, string>(StringComparer.Ordinal) { ["refund"] = "keyed" },
                 Calls = new CallLimits { Depth = 4, Runs = 100 },
                 IntervalMs = 30_000,
+                LibraryVersion = "0.5",
                 Schemas = new Dictionary<string, ContractSchemas>(StringComparer.Ordinal)
                 {
                     ["refund.v2"] = new()

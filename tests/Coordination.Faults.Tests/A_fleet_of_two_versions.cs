@@ -68,6 +68,35 @@ public sealed class A_fleet_of_two_versions(A_fleet_of_two_versions.Released rel
         spend.ShouldBe([("errands", 4L, 44L, 4L)]);
     }
 
+    [Theory]
+    [MemberData(nameof(EachRelease))]
+    public async Task Records_the_release_of_a_released_worker(string release)
+    {
+        var program = await released.ProgramAsync(release);
+
+        var stored = await EarlierAnnouncer.RunAsync("worker", program, TestContext.Current.CancellationToken);
+
+        // A worker of 0.1.0 is recognized by its claims, and 0.4 announces itself like 0.3.
+        var expected = release switch
+        {
+            "0.1.0" => null,
+            "0.4.195" => "0.3",
+            _ => Version.Parse(release).ToString(2),
+        };
+        stored.ShouldBe((expected, true));
+    }
+
+    [Theory]
+    [MemberData(nameof(EachRelease))]
+    public async Task Shows_that_a_released_host_stored_the_announcement_of_a_current_worker(string release)
+    {
+        var program = await released.ProgramAsync(release);
+
+        var stored = await EarlierAnnouncer.RunAsync("host", program, TestContext.Current.CancellationToken);
+
+        stored.IsVersioned.ShouldBe(Version.Parse(release) >= new Version(0, 5));
+    }
+
     /// <summary>The node program of each release, built when a test first needs it.</summary>
     public sealed class Released : IAsyncDisposable
     {

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Coordination.Contracts.V1;
 
 /// <summary>Announces that an agent type is available. A worker sends it at startup and with each heartbeat.</summary>
-[Contract("agent.announced", 1, 4)]
+[Contract("agent.announced", 1, 5)]
 public sealed record AgentAnnounced
 {
     public required string AgentType { get; init; }
@@ -56,6 +56,9 @@ public sealed record AgentAnnounced
 
     /// <summary>Up to 20 MCP servers that the agent calls. Absent: the registry keeps the previous list. Since 1.4.</summary>
     public IReadOnlyList<AnnouncedMcpServer>? McpServers { get; init; }
+
+    /// <summary>The release of the worker's .NET library, for example <c>0.5</c>. Other workers omit it. Since 1.5.</summary>
+    public string? LibraryVersion { get; init; }
 }
 
 /// <summary>The JSON Schemas of one contract of an agent.</summary>

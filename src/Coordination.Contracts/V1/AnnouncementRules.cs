@@ -21,6 +21,7 @@ internal static class AnnouncementRules
         OptionalText("owner", message.Owner, Bounds.PartyLength, findings);
         OptionalText("contact", message.Contact, Bounds.PartyLength, findings);
         OptionalText("purpose", message.Purpose, Bounds.NoteLength, findings);
+        OptionalText("libraryVersion", message.LibraryVersion, Bounds.BuildLength, findings);
         Tools("tools", message.Tools, findings);
         PlanRules.Calls("calls", message.Calls, findings);
         findings.Range("intervalMs", message.IntervalMs ?? 1, 1, Bounds.AnnounceIntervalMs);

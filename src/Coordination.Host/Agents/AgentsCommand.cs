@@ -1,9 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Coordination.Contracts.V1;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
-using Npgsql;
+using Coordination.Persistence;
 
 namespace Coordination.Host.Agents;
 
@@ -17,7 +16,7 @@ internal static class AgentsCommand
 
     private static Command List(Terminal terminal)
     {
-        var command = new Command("list", "List agent types and when each was last seen.").WithExamples(
+        var command = new Command("list", "List agent types, when each was last seen, and outdated processes.").WithExamples(
             "coordination agents list",
             "coordination agents list --json"
         );
@@ -27,9 +26,10 @@ internal static class AgentsCommand
             async (invocation, cancellationToken) =>
             {
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                var agents = await ListAsync(office.Database, cancellationToken);
+                var agents = await ListAsync(office.Views, cancellationToken);
+                var outdated = await OutdatedReport.ReadAsync(office.Views, invocation.Output, cancellationToken) ?? [];
                 invocation.Output.Show(
-                    agents,
+                    agents.Select(agent => agent with { Outdated = outdated.FirstOrDefault(agent.Is) }),
                     _ =>
                     {
                         var table = Output.Table(
@@ -56,8 +56,12 @@ internal static class AgentsCommand
                             );
                         }
                         invocation.Output.Table(table, agents.Count, int.MaxValue, "agent has registered");
+                        OutdatedReport.Print(outdated, invocation.Output.Line);
                     }
                 );
+                // The JSON is an array of workers, which has no place for hosts.
+                if (invocation.Output.Json)
+                    OutdatedReport.Print(outdated.Where(process => process.Role == ReleaseGaps.Host), invocation.Output.Note);
                 return ExitCode.Ok;
             }
         );
@@ -83,7 +87,7 @@ internal static class AgentsCommand
                 await using var office = await Office.OpenAsync(invocation, cancellationToken);
                 if (!(await office.Agents.AboutAsync(cancellationToken)).TryGetValue(name, out var about))
                     throw new CommandFailure(ExitCode.NotFound, $"There is no agent type '{name}'. Run `coordination agents list`.");
-                var instances = (await ListAsync(office.Database, cancellationToken)).Where(agent => agent.AgentType == name).ToList();
+                var instances = (await ListAsync(office.Views, cancellationToken)).Where(agent => agent.AgentType == name).ToList();
                 var left = await office.Agents.LeftAsync(name, cancellationToken);
                 invocation.Output.Show(
                     new
@@ -138,32 +142,28 @@ internal static class AgentsCommand
             }.OfType<string>()
         );
 
-    private static string Words(JsonElement texts) => string.Join(", ", texts.EnumerateArray().Select(text => text.GetString()));
+    private static string Words(IEnumerable<string> texts) => string.Join(", ", texts);
 
-    private static async Task<IReadOnlyList<AgentRow>> ListAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<AgentRow>> ListAsync(IQueries queries, CancellationToken cancellationToken)
     {
-        await using var command = database.CreateCommand(
-            "select a.agent_type, a.instance, a.build, a.contracts, a.compensates, a.last_seen_at, now() - a.last_seen_at, t.owner, a.interval_ms "
-                + "from coordination.coord_v1_agents a left join coordination.coord_v1_agent_types t on t.agent_type = a.agent_type "
-                + "order by a.agent_type, a.instance"
+        var agents = await queries.QueryAsync(
+            $"""
+            SELECT a.agent_type, a.instance, a.build, a.contracts, a.compensates, a.last_seen_at, a.interval_ms, t.owner, {Sql.Now} AS read_at
+            FROM coordination.coord_v1_agents a LEFT JOIN coordination.coord_v1_agent_types t ON t.agent_type = a.agent_type
+            ORDER BY a.agent_type, a.instance
+            """,
+            row => new AgentRow(
+                row.Text("agent_type"),
+                row.Text("instance"),
+                row.Text("build"),
+                row.Texts("contracts"),
+                row.Bool("compensates"),
+                row.Time("last_seen_at"),
+                Heartbeats.IsAlive(row.Time("read_at") - row.Time("last_seen_at"), row.LongOrNull("interval_ms")),
+                row.TextOrNull("owner")
+            ),
+            cancellationToken
         );
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var agents = new List<AgentRow>();
-        while (await reader.ReadAsync(cancellationToken))
-        {
-            agents.Add(
-                new AgentRow(
-                    reader.GetString(0),
-                    reader.GetString(1),
-                    reader.GetString(2),
-                    JsonSerializer.Deserialize<JsonElement>(reader.GetString(3)),
-                    reader.GetBoolean(4),
-                    reader.GetFieldValue<DateTimeOffset>(5),
-                    Heartbeats.IsAlive(reader.GetFieldValue<TimeSpan>(6), reader.IsDBNull(8) ? null : reader.GetInt64(8)),
-                    reader.IsDBNull(7) ? null : reader.GetString(7)
-                )
-            );
-        }
         return [.. agents.GroupBy(agent => agent.AgentType).SelectMany(type => type.OrderByDescending(agent => agent.Alive))];
     }
 
@@ -171,10 +171,16 @@ internal static class AgentsCommand
         string AgentType,
         string Instance,
         string Build,
-        JsonElement Contracts,
+        IReadOnlyList<string> Contracts,
         bool Compensates,
         DateTimeOffset LastSeenAt,
         bool Alive,
         string? Owner
-    );
+    )
+    {
+        public OutdatedProcess? Outdated { get; init; }
+
+        public bool Is(OutdatedProcess process) =>
+            process.Name == Instance && process.AgentTypes.Contains(AgentType, StringComparer.Ordinal);
+    }
 }

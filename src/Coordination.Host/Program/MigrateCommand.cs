@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Coordination.Host.Agents;
 using Coordination.Host.CommandLine;
 using Coordination.Host.Serving;
 using Coordination.Host.Settings;
@@ -14,7 +15,10 @@ internal static class MigrateCommand
 {
     public static Command Build(Terminal terminal)
     {
-        var check = new Option<bool>("--check") { Description = "Only list the missing migrations. Exits with code 3 if there are any." };
+        var check = new Option<bool>("--check")
+        {
+            Description = "Only list the missing migrations and outdated processes. Exits with code 3 if a migration is missing.",
+        };
         var finish = new Option<bool>("--finish")
         {
             Description =
@@ -43,7 +47,7 @@ internal static class MigrateCommand
                 {
                     // Only --check is allowed on a file, and opening the file checks its migrations.
                     await using var office = await Office.OpenAsync(invocation, cancellationToken);
-                    return Report(invocation, pending: []);
+                    return await ReportAsync(invocation, pending: [], office.Views, cancellationToken);
                 }
                 await Servers.DatabaseAsync(invocation, settings, patience: null, invocation.Output.Note, cancellationToken);
                 var services = new ServiceCollection();
@@ -51,8 +55,9 @@ internal static class MigrateCommand
                 services.AddHosted(settings);
                 await using var provider = services.BuildServiceProvider();
                 var migrator = provider.GetRequiredService<SchemaMigrator>();
+                var views = new ViewQueries(provider.GetRequiredService<IUnitOfWorkFactory>());
                 var code = invocation.Arguments.GetValue(check)
-                    ? Report(invocation, await migrator.PendingAsync(cancellationToken))
+                    ? await ReportAsync(invocation, await migrator.PendingAsync(cancellationToken), views, cancellationToken)
                     : await ApplyAsync(invocation, settings, migrator, cancellationToken);
                 if (code == ExitCode.Ok)
                     await FinishAsync(invocation, settings, invocation.Arguments.GetValue(finish), cancellationToken);
@@ -62,15 +67,22 @@ internal static class MigrateCommand
         return command;
     }
 
-    private static int Report(Invocation invocation, IReadOnlyList<SchemaStep> pending)
+    private static async Task<int> ReportAsync(
+        Invocation invocation,
+        IReadOnlyList<SchemaStep> pending,
+        IQueries queries,
+        CancellationToken cancellationToken
+    )
     {
+        var outdated = await OutdatedReport.ReadAsync(queries, invocation.Output, cancellationToken);
         invocation.Output.Show(
-            new { pending },
+            new { pending, outdated },
             _ =>
             {
                 foreach (var step in pending)
                     invocation.Output.Line($"missing  {step.Module}/{step.Migration}");
                 invocation.Output.Line(pending.Count == 0 ? "Up to date." : $"{pending.Count} missing. Run `coordination migrate`.");
+                OutdatedReport.Print(outdated ?? [], invocation.Output.Line);
             }
         );
         return pending.Count == 0 ? ExitCode.Ok : ExitCode.PendingMigrations;

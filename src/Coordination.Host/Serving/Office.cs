@@ -5,7 +5,6 @@ using Coordination.Monitor;
 using Coordination.Persistence;
 using Coordination.Sagas.Claims;
 using Coordination.Workers;
-using Npgsql;
 
 namespace Coordination.Host.Serving;
 
@@ -15,9 +14,6 @@ internal sealed class Office : IAsyncDisposable
     private readonly ServiceProvider services;
 
     private Office(ServiceProvider services) => this.services = services;
-
-    /// <summary>Only for commands that are refused on a file.</summary>
-    public NpgsqlDataSource Database => services.GetRequiredService<StoreDataSource>().Pool;
 
     public IQueries Views => new ViewQueries(Units);
 

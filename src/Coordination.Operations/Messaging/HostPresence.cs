@@ -2,8 +2,8 @@ using Coordination.Persistence;
 
 namespace Coordination.Operations;
 
-/// <summary>A host and the time of its last heartbeat.</summary>
-internal sealed record HostHeartbeat(string Name, DateTimeOffset At);
+/// <summary>A host, the time of its last heartbeat, and its release. Hosts of 0.4 state none.</summary>
+internal sealed record HostHeartbeat(string Name, DateTimeOffset At, string? LibraryVersion = null);
 
 /// <summary>
 /// The evidence that hosts are running. <c>coordination host</c> renews a lease. Earlier releases and applications that host runs themselves have
@@ -37,18 +37,27 @@ internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartb
             row => (Now: row.Time("read_at"), Work: new[] { row.TimeOrNull("announced_at"), row.TimeOrNull("accepted_at") }),
             cancellationToken
         );
-        var hosts = await queries.QueryAsync(
-            $"SELECT owner, until_at FROM coordination.monitor_turn WHERE name LIKE {AnyHost} ORDER BY until_at DESC LIMIT 200",
-            row => new HostHeartbeat(row.Text("owner"), row.Time("until_at") - Lease),
-            cancellationToken
-        );
-        return new HostPresence(times[0].Now, hosts, times[0].Work.Max(), isHere);
+        return new HostPresence(times[0].Now, await HeartbeatsAsync(queries, cancellationToken), times[0].Work.Max(), isHere);
     }
 
-    /// <summary>Renews a host's lease, and deletes those that expired an hour ago.</summary>
+    public static Task<IReadOnlyList<HostHeartbeat>> HeartbeatsAsync(IQueries queries, CancellationToken cancellationToken) =>
+        queries.QueryAsync(
+            $"SELECT name, owner, until_at FROM coordination.monitor_turn WHERE name LIKE {AnyHost} ORDER BY until_at DESC LIMIT 200",
+            row => new HostHeartbeat(
+                row.Text("owner"),
+                row.Time("until_at") - Lease,
+                row.Text("name") == Prefix + row.Text("owner") ? null : row.Text("name").Split(' ')[^1]
+            ),
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Renews a host's lease, whose name ends with the release. Deletes those that expired an hour ago, and that of a predecessor with the same
+    /// host name.
+    /// </summary>
     public static async Task RenewAsync(IUnitOfWorkFactory units, string host, CancellationToken cancellationToken)
     {
-        var (name, old) = (Prefix + host, TimeSpan.FromHours(-1));
+        var (name, old) = ($"{Prefix}{host} {ThisProcess.LibraryVersion}", TimeSpan.FromHours(-1));
         await units.ExecuteAsync(
             $"""
             INSERT INTO coordination.monitor_turn (name, owner, until_at) VALUES ({name}, {host}, {Lease:fromNow})
@@ -57,7 +66,10 @@ internal sealed record HostPresence(DateTimeOffset Now, IReadOnlyList<HostHeartb
             cancellationToken
         );
         await units.ExecuteAsync(
-            $"DELETE FROM coordination.monitor_turn WHERE name LIKE {AnyHost} AND until_at < {old:fromNow}",
+            $"""
+            DELETE FROM coordination.monitor_turn
+            WHERE name LIKE {AnyHost} AND (until_at < {old:fromNow} OR (owner = {host} AND name <> {name}))
+            """,
             cancellationToken
         );
     }

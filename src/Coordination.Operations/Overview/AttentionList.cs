@@ -38,6 +38,7 @@ internal sealed record Situation
     public IReadOnlyList<LockView> Locks { get; init; } = [];
 
     public VacuumBlocker? Blocker { get; init; }
+    public IReadOnlyList<OutdatedProcess> Outdated { get; init; } = [];
 }
 
 /// <summary>An agent type that submissions name and nobody has announced.</summary>
@@ -89,6 +90,7 @@ internal static class AttentionList
                 .. Late(now),
                 .. VacuumAttention.Of(now.Blocker),
                 .. Failed(now),
+                .. OutdatedAttention.Of(now.Outdated),
             ],
             now.At
         );

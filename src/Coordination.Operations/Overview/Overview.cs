@@ -125,6 +125,9 @@ internal static class AttentionKind
     /// <summary>Any other spend alert.</summary>
     public const string Spend = "spend";
 
+    /// <summary>Processes of an earlier release are running. That is permitted, so it causes no notification.</summary>
+    public const string Outdated = "outdated";
+
     public static bool IsSpendAlert(string kind) => kind is Budget or Spend;
 }
 

@@ -28,6 +28,7 @@ internal sealed class OverviewReads
     private readonly TimeProvider time;
     private readonly Shared<(Situation Situation, IReadOnlyList<Attention> Attention, NavCounts Nav)> situation;
     private readonly Shared<Overview> shared;
+    private readonly Shared<IReadOnlyList<OutdatedProcess>?> outdated;
 
     public OverviewReads(
         Reads reads,
@@ -64,6 +65,7 @@ internal sealed class OverviewReads
         ) = (reads, runs, typical, ballots, letters, agents, outbox, broker, notices, spend, backends, locks, hosts, time);
         situation = new(time, TimeSpan.FromSeconds(2), ReadSituationAsync);
         shared = new(time, TimeSpan.FromSeconds(2), ReadAsync);
+        outdated = new(time, TimeSpan.FromSeconds(5), cancellationToken => OutdatedReads.ReadAsync(reads, cancellationToken));
     }
 
     public Task<Overview> GetAsync(CancellationToken cancellationToken) => shared.GetAsync(cancellationToken);
@@ -74,7 +76,9 @@ internal sealed class OverviewReads
         var (now, attention, _) = await situation.GetAsync(cancellationToken);
         return
         [
-            .. attention.Where(item => !AttentionKind.IsSpendAlert(item.Kind) && item.Kind != AttentionKind.Breaker),
+            .. attention.Where(item =>
+                !AttentionKind.IsSpendAlert(item.Kind) && item.Kind is not (AttentionKind.Breaker or AttentionKind.Outdated)
+            ),
             .. now.SpendAlerts.Select(AttentionList.Of),
             .. BreakerAttention.Of(now.Backends),
         ];
@@ -155,6 +159,7 @@ internal sealed class OverviewReads
             Blocker = reads.Dialect.IsSqlite
                 ? null
                 : (await reads.QueryAsync(VacuumBlocker.Query, VacuumBlocker.Read, cancellationToken)).SingleOrDefault(),
+            Outdated = await outdated.GetAsync(cancellationToken) ?? [],
         };
         var attention = AttentionList.Of(now);
         return (now, attention, AttentionList.Counts(now, attention));

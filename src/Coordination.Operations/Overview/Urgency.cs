@@ -32,6 +32,7 @@ internal static class Urgency
         AttentionKind.Spend,
         AttentionKind.DeadLetters,
         AttentionKind.FailedRuns,
+        AttentionKind.Outdated,
     ];
 
     public static IReadOnlyList<Attention> Order(IEnumerable<Attention> items, DateTimeOffset now) =>

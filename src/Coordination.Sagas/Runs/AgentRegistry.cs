@@ -28,10 +28,12 @@ internal sealed class AgentRegistry(SqlDialect sql, ILogger<AgentRegistry> logge
     private readonly string contract =
         $"INSERT INTO {sql.Table("agent_contract")} (agent_type, contract) VALUES (@type, @contract) ON CONFLICT (agent_type, contract) DO NOTHING";
     private readonly string instance =
-        $"INSERT INTO {sql.Table("agent_instance")} (agent_type, instance, build, contracts, compensates, interval_ms, last_seen_at) "
-        + $"VALUES (@type, @instance, @build, @contracts, @compensates, @interval, {sql.Now}) ON CONFLICT (agent_type, instance) DO UPDATE SET "
+        $"INSERT INTO {sql.Table("agent_instance")} (agent_type, instance, build, contracts, compensates, interval_ms, last_seen_at, "
+        + "library_version, library_seen_at) SELECT @type, @instance, @build, @contracts, @compensates, @interval, clock.at, @library, clock.at "
+        + $"FROM (SELECT {sql.Now} AS at) clock WHERE TRUE ON CONFLICT (agent_type, instance) DO UPDATE SET "
         + "build = excluded.build, contracts = excluded.contracts, compensates = excluded.compensates, "
-        + "interval_ms = excluded.interval_ms, last_seen_at = excluded.last_seen_at";
+        + "interval_ms = excluded.interval_ms, last_seen_at = excluded.last_seen_at, "
+        + "library_version = excluded.library_version, library_seen_at = excluded.library_seen_at";
     private readonly string forget =
         $"DELETE FROM {sql.Table("agent_instance")} WHERE agent_type = @type AND last_seen_at < {sql.NowPlus("@ago")}";
 
@@ -95,7 +97,8 @@ internal sealed class AgentRegistry(SqlDialect sql, ILogger<AgentRegistry> logge
                 ("build", agent.Build, ColumnKind.Text),
                 ("contracts", contracts, ColumnKind.Text),
                 ("compensates", agent.Compensates, ColumnKind.Bool),
-                ("interval", agent.IntervalMs, ColumnKind.Int64)
+                ("interval", agent.IntervalMs, ColumnKind.Int64),
+                ("library", LibraryVersionOf(agent), ColumnKind.Text)
             )
         );
         work.Execute(new Statement(forget, ("type", agent.AgentType, ColumnKind.Text), ("ago", -ForgetAfterMs, ColumnKind.Int64)));
@@ -110,4 +113,14 @@ internal sealed class AgentRegistry(SqlDialect sql, ILogger<AgentRegistry> logge
                 logger.SchemaChanged(agent.AgentType, agent.Build, name, string.Join("; ", changes));
         }
     }
+
+    /// <summary>The announced release, or else the oldest one whose workers always send these members.</summary>
+    private static string? LibraryVersionOf(AgentAnnounced agent) =>
+        agent switch
+        {
+            { LibraryVersion: { } announced } => announced,
+            { Claims: true, Calls: not null, IntervalMs: not null } => "0.3",
+            { Claims: true, Calls: not null } => "0.2",
+            _ => null,
+        };
 }

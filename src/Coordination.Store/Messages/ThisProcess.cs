@@ -7,6 +7,10 @@ namespace Coordination.Store;
 /// <summary>This process as a sender of messages.</summary>
 internal static class ThisProcess
 {
+    /// <summary>The release of this library, such as <c>0.5</c>. A sender's build is the application's version.</summary>
+    public static string LibraryVersion { get; } =
+        typeof(ThisProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(one => one.Key == "BaseVersion").Value!;
+
     public static Sender As(string type) =>
         new()
         {

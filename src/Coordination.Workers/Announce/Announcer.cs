@@ -101,6 +101,7 @@ internal sealed class Announcer(
             Schemas = schemas.Count == 0 ? null : schemas,
             Deprecations = deprecations.Count == 0 ? null : deprecations,
             McpServers = [.. settings.SelectMany(one => one.McpServers).DistinctBy(server => server.Name)],
+            LibraryVersion = ThisProcess.LibraryVersion,
         };
     }
 }

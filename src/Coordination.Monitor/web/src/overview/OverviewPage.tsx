@@ -34,6 +34,7 @@ const kinds: Record<AttentionKind, Omit<Mark, 'tone'>> = {
   spend: { icon: 'coin', word: 'Spend alert' },
   breaker: { icon: 'bolt', word: 'Circuit breaker' },
   lock: { icon: 'lock', word: 'Lock' },
+  outdated: { icon: 'clock', word: 'Outdated process' },
 }
 
 const AttentionItem = ({ item }: { item: Attention }) => (
@@ -48,7 +49,8 @@ const AttentionItem = ({ item }: { item: Attention }) => (
         </span>
         {item.detail && (
           <span className="muted">
-            <Untrusted text={item.detail} line />
+            {/* No other page has the names of outdated processes and what they ignore, so that text is not cut. */}
+            <Untrusted text={item.detail} line={item.kind !== 'outdated'} max={6_000} inLink />
           </span>
         )}
       </span>
